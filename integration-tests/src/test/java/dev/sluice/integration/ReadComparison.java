@@ -4,7 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.client.Cell;
+import dev.sluice.client.Entity;
+import dev.sluice.client.EntityQuery;
 import dev.sluice.client.MultiGetQuery;
+import dev.sluice.client.Row;
 import dev.sluice.client.RowKey;
 import dev.sluice.client.ScanOptions;
 import dev.sluice.client.Table;
@@ -12,6 +15,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Compares each kind of read of a table with a map from hash keys to values. All sort keys are empty. */
 public final class ReadComparison {
@@ -43,6 +48,22 @@ public final class ReadComparison {
                         .as("multiGetAll of %s", key)
                         .isEqualTo(value.stream().toList());
             }
+        }
+        List<Entity> entities = table.getEntities(keys.stream()
+                        .map(key -> EntityQuery.all(key.getBytes(UTF_8)))
+                        .toList())
+                .join();
+        for (int i = 0; i < keys.size(); i++) {
+            assertThat(entities.get(i).cells().stream()
+                            .map(cell -> text(cell.value()))
+                            .toList())
+                    .as("getEntities of %s", keys.get(i))
+                    .isEqualTo(Stream.ofNullable(expected.get(keys.get(i))).toList());
+        }
+        try (Stream<Row> rows = table.scan(ScanOptions.all()).stream()) {
+            assertThat(rows.collect(Collectors.toMap(row -> text(row.hashKey()), row -> text(row.value()))))
+                    .as("scan")
+                    .isEqualTo(expected);
         }
         assertThat(table.count(ScanOptions.all()).join()).as("count").isEqualTo(expected.size());
     }

@@ -6,18 +6,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.sluice.common.data.StoredKey;
 import dev.sluice.replica.mutation.Change.RowChange;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.math.BigInteger;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -429,6 +433,69 @@ final class RocksEngineTest extends EngineContract {
                 })
                 .isInstanceOf(EngineException.class)
                 .hasMessageContaining(".sst");
+    }
+
+    /** RocksDB derives state from an iterator's upper bound, which the range cursor changes in place. */
+    @Test
+    void batchReadsAreCompleteAcrossBlocksFilesAndLevels() {
+        int hashKeys = 300;
+        Random random = new Random(1);
+        TreeMap<byte[], byte[]> rows = new TreeMap<>(Arrays::compareUnsigned);
+        List<byte[]> keys = new ArrayList<>();
+        try (Engine engine = open()) {
+            for (int decree = 1; decree <= 4; decree++) {
+                List<RowChange> changes = new ArrayList<>();
+                for (int i = 0; i < 3_000; i++) {
+                    // A few hash keys span many blocks, and a few values exceed the size limit of a batched lookup.
+                    byte[] key = storedKey(random.nextInt(1 + random.nextInt(hashKeys)), "f" + random.nextInt(500));
+                    byte[] value = new byte[i % 1_000 == 0 ? 600_000 : 20 + random.nextInt(600)];
+                    random.nextBytes(value);
+                    changes.add(new RowChange(key, value));
+                    rows.put(key, value);
+                    keys.add(i % 1_000 == 0 ? 0 : keys.size(), key);
+                    if (i % 5 == 0) {
+                        byte[] deleted = keys.get(random.nextInt(keys.size()));
+                        changes.add(new RowChange(deleted, null));
+                        rows.remove(deleted);
+                    }
+                }
+                engine.apply(decree, 0, changes);
+                engine.flush();
+                if (decree == 2) {
+                    engine.compact(EngineCompaction.ANY_LEVEL, false);
+                }
+            }
+        }
+        try (Engine engine = open();
+                EngineSnapshot snapshot = engine.snapshot();
+                EngineSnapshot.RangeCursor cursor = snapshot.rangeCursor()) {
+            for (int i = 0; i < 1_000; i++) {
+                byte[] start = storedKey(random.nextInt(hashKeys), "");
+                byte[] end = StoredKey.after(start);
+                int rowsMax = random.nextBoolean() ? 2 : Integer.MAX_VALUE;
+                List<ByteBuffer> found = new ArrayList<>();
+                for (boolean isOnRow = cursor.seek(start, end);
+                        isOnRow;
+                        isOnRow = found.size() < rowsMax && cursor.next()) {
+                    byte[] key =
+                            Arrays.copyOf(cursor.key().array(), cursor.key().limit());
+                    assertThat(cursor.value()).isEqualTo(ByteBuffer.wrap(requireNonNull(rows.get(key))));
+                    found.add(ByteBuffer.wrap(key));
+                }
+                assertThat(found)
+                        .isEqualTo(rows.subMap(start, end).keySet().stream()
+                                .limit(rowsMax)
+                                .map(ByteBuffer::wrap)
+                                .toList());
+            }
+            Iterator<byte[]> asked = keys.iterator();
+            snapshot.getAll(keys, value -> assertThat(value).isEqualTo(rows.get(asked.next())));
+            assertThat(asked).isExhausted();
+        }
+    }
+
+    private static byte[] storedKey(int hashKey, String sortKey) {
+        return StoredKey.of(Integer.toString(hashKey).getBytes(UTF_8), sortKey.getBytes(UTF_8));
     }
 
     /** RocksDB's Java binding reports a failed key of a batched lookup like a missing one. */
