@@ -15,6 +15,7 @@ import dev.sluice.dist.onebox.Readiness;
 import dev.sluice.integration.process.Doctor;
 import dev.sluice.integration.process.FastStartupJvmOptions;
 import dev.sluice.integration.process.FaultyDisks;
+import dev.sluice.shell.OpenShell;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -68,6 +69,10 @@ final class HungMetaDiskTest {
                 disks.hang(dataOf(follower));
                 changeAndWrite(client, "follower hangs");
                 awaitNamed(admin, follower);
+                OpenShell.Result stop = new OpenShell(client)
+                        .run("", "safe_to_stop " + layout.metaServers().get(first));
+                assertThat(stop.output()).contains(layout.metaServers().get(follower) + " has a hung or slow disk");
+                assertThat(stop.code()).isOne();
                 changeAndWrite(client, "follower still hangs");
                 assertThat(logOf(follower)).doesNotContain("Transferring the leadership");
                 processes.requireAllRunning();

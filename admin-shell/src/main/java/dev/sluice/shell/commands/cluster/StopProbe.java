@@ -71,17 +71,12 @@ final class StopProbe {
 
     private List<String> checkQuorum(List<HostPort> group, HostPort leader, List<HostPort> stopping) {
         // The first release lists no members, and cannot change them.
-        Map<?, ?> listed = RemoteReply.of(admin.remoteCommand(leader, "meta.members", List.of()))
-                                .content()
-                        instanceof Map<?, ?> fields
-                ? fields
-                : Map.of();
-        JsonNode status = new ObjectMapper().valueToTree(listed);
+        JsonNode status = ask(leader, "meta.members", List.of());
         if (status.path("changing").asBoolean()) {
             return List.of("a change of the meta group's members is in progress");
         }
         List<String> absent = group.stream()
-                .filter(member -> !stopping.contains(member) && !member.equals(leader))
+                .filter(member -> !stopping.contains(member))
                 .flatMap(member -> findAbsence(member, leader, status).map(why -> member + " " + why).stream())
                 .toList();
         int remaining = group.size() - stopping.size() - absent.size();
@@ -94,6 +89,12 @@ final class StopProbe {
 
     private Optional<String> findAbsence(HostPort member, HostPort leader, JsonNode status) {
         try {
+            if (isDiskStalled(member)) {
+                return Optional.of("has a hung or slow disk");
+            }
+            if (member.equals(leader)) {
+                return Optional.empty();
+            }
             if (!admin.leaderFollowedBy(member).equals(Optional.of(leader))) {
                 return Optional.of("has not rejoined the group");
             }
@@ -107,6 +108,19 @@ final class StopProbe {
             return Optional.of("does not answer the leader");
         }
         return lag > LAG_ENTRIES_MAX ? Optional.of("is " + lag + " journal entries behind") : Optional.empty();
+    }
+
+    /** Such a member still answers heartbeats, and in a quiet cluster is only a few entries behind. Older releases lack the metric. */
+    private boolean isDiskStalled(HostPort member) {
+        JsonNode reply = ask(member, "perf-counters", List.of("journal_disk_stalled_ms"));
+        return reply.path("counters").path(0).path("value").asLong() > 0;
+    }
+
+    /** Runs a remote command. A reply that is not a JSON object has no fields. */
+    private JsonNode ask(HostPort server, String command, List<String> arguments) {
+        return new ObjectMapper()
+                .valueToTree(RemoteReply.of(admin.remoteCommand(server, command, arguments))
+                        .content());
     }
 
     private static JsonNode entryOf(HostPort member, JsonNode status) {
