@@ -147,7 +147,7 @@ public final class MetaStateRebuilder {
         backup.skipped().forEach(why -> report.add("skipped a newer backup: " + why));
         report.add("used the meta backup " + backup.location());
         report.add("not restored: later changes of checkpoint schedules and drains, and the records of later loads and"
-                + " checkpoints; no schedule deletes those checkpoints");
+                + " checkpoints; no schedule deletes a checkpoint from before this recovery");
         if (saved.functionLevel() != level) {
             report.add("the meta level is " + level.name().toLowerCase(Locale.ROOT) + ", but it was "
                     + saved.functionLevel().name().toLowerCase(Locale.ROOT) + " in the backup: see set_meta_level");
@@ -212,7 +212,7 @@ public final class MetaStateRebuilder {
         if (drop == null || isRecallable(app)) {
             lost.addAll(replicas.lost(app));
         }
-        RecoveredLoads loads = new RecoveredLoads(replicas, saved);
+        RecoveredLoads loads = new RecoveredLoads(replicas, app.partitionCount(), saved);
         if (drop == null) {
             records.addAll(loads.restoreHeld());
             loads.describe().forEach(line -> report.add(AppResolver.name(appId, app) + ": " + line));

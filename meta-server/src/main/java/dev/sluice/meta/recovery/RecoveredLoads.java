@@ -5,6 +5,7 @@ import dev.sluice.bulkload.load.app.AppLoad;
 import dev.sluice.bulkload.load.app.GenerationSizes;
 import dev.sluice.bulkload.load.app.LoadChange;
 import dev.sluice.common.ErrorCode;
+import dev.sluice.meta.state.AppCheckpoints;
 import dev.sluice.meta.state.ClusterRecord.HistoryRestored;
 import dev.sluice.meta.state.LoadHistory;
 import dev.sluice.meta.state.LoadRecord;
@@ -21,14 +22,21 @@ import java.util.TreeMap;
 
 /** Compares what the replicas of one app have published and staged with what the backup knows about its loads. */
 final class RecoveredLoads {
+    private static final String UNKNOWN =
+            "its data age, its served export and the baseline of its size guard are unknown until the next load";
+
     private final int appId;
+    private final int partitionCount;
     private final MetaState saved;
+    /** Of the partitions that have a surviving replica. */
     private final List<NodeDisk.LoadProgress> partitions;
+
     private final long published;
 
     /** {@code saved} is the empty state if there is no backup. */
-    RecoveredLoads(FoundApp app, MetaState saved) {
+    RecoveredLoads(FoundApp app, int partitionCount, MetaState saved) {
         this.appId = app.id();
+        this.partitionCount = partitionCount;
         this.saved = saved;
         this.partitions =
                 app.best().stream().map(copy -> copy.replica().loads()).toList();
@@ -71,8 +79,11 @@ final class RecoveredLoads {
     List<String> describe() {
         List<String> lines = new ArrayList<>();
         long visible = countPublished(published);
-        if (visible < partitions.size()) {
-            lines.add("load " + published + " is published in only " + visible + " of " + partitions.size()
+        if (published < succeededLoadId()) {
+            lines.add("load " + succeededLoadId()
+                    + " had succeeded, but no surviving replica has it: load the app again");
+        } else if (published > 0 && visible < partitionCount) {
+            lines.add("load " + published + " is published in only " + visible + " of " + partitionCount
                     + " partitions: load the app again; until then 'ls' shows it as PARTLY_LOADED");
         }
         long unfinished = Math.max(
@@ -87,13 +98,14 @@ final class RecoveredLoads {
             lines.add("load " + unfinished + " was not published, and is not restored: start it again if it is needed");
         }
         if (saved.findApp(appId).isPresent() && hasMissedLoad()) {
-            lines.add("it was loaded after the backup, so its load history is incomplete, and its data age and the"
-                    + " baseline of its size guard are unknown until the next load");
+            lines.add("it was loaded after the backup, so its load history is incomplete, and " + UNKNOWN);
+        } else if (hasLostLoad()) {
+            lines.add(UNKNOWN);
         }
         return lines;
     }
 
-    /** The backup's history, without what later loads have outdated. */
+    /** The backup's history, without what later loads or lost replicas have outdated. */
     HistoryRestored history(boolean isAvailable, long wallMs) {
         LoadHistory history = saved.loadHistoryOf(appId);
         if (!isAvailable || findHeld().isEmpty()) {
@@ -105,9 +117,12 @@ final class RecoveredLoads {
                                     new LoadError(ErrorCode.ERR_UNKNOWN, "the result was lost with the meta state")),
                     wallMs);
         }
-        return hasMissedLoad()
-                ? new HistoryRestored(history.withoutDataTimes(), GenerationSizes.NONE, saved.checkpointsOf(appId))
-                : new HistoryRestored(history, saved.loads().sizesOf(appId), saved.checkpointsOf(appId));
+        // The retention may have been extended since the backup, and the app may now lack rows that its checkpoints
+        // have.
+        AppCheckpoints checkpoints = saved.checkpointsOf(appId).released();
+        return hasMissedLoad() || hasLostLoad()
+                ? new HistoryRestored(history.withoutDataTimes(), GenerationSizes.NONE, checkpoints)
+                : new HistoryRestored(history, saved.loads().sizesOf(appId), checkpoints);
     }
 
     private long countPublished(long loadId) {
@@ -123,6 +138,25 @@ final class RecoveredLoads {
                 .filter(load -> load.phase().goal() != LoadGoal.CLEAN_UP)
                 .map(AppLoad::loadId)
                 .orElse(0L);
+    }
+
+    /** The backup's last successful load; 0 for none. */
+    private long succeededLoadId() {
+        return saved.loadHistoryOf(appId).loads().stream()
+                .filter(RecordedLoad::hasSucceeded)
+                .mapToLong(RecordedLoad::loadId)
+                .max()
+                .orElse(0);
+    }
+
+    /** True if a partition lacks a load that had succeeded. */
+    private boolean hasLostLoad() {
+        long succeeded = succeededLoadId();
+        return succeeded > 0
+                && partitions.stream()
+                                .filter(partition -> partition.published() >= succeeded)
+                                .count()
+                        < partitionCount;
     }
 
     private boolean hasMissedLoad() {

@@ -82,9 +82,13 @@ public record AppCheckpoints(
 
     AppCheckpoints withSchedule(@Nullable Schedule changed) {
         // Release the checkpoints of a removed schedule, or a later schedule would apply its retention to them.
-        List<Checkpoint> known =
-                changed == null ? made.stream().map(Checkpoint::released).toList() : made;
-        return new AppCheckpoints(appId, known, changed, changed == null ? 0 : takenAtMs);
+        return new AppCheckpoints(
+                appId, changed == null ? released().made : made, changed, changed == null ? 0 : takenAtMs);
+    }
+
+    /** A copy whose existing checkpoints are no longer subject to a schedule's retention. */
+    public AppCheckpoints released() {
+        return with(made.stream().map(Checkpoint::released).toList());
     }
 
     /** Adds the checkpoints of a replaced app, and takes its schedule if it has one. */

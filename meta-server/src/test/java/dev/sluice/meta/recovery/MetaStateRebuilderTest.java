@@ -2,6 +2,10 @@ package dev.sluice.meta.recovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.bulkload.load.Export;
+import dev.sluice.bulkload.load.LoadError;
+import dev.sluice.bulkload.load.LoadSource;
+import dev.sluice.bulkload.load.app.GenerationSizes;
 import dev.sluice.common.Ballot;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
@@ -12,22 +16,35 @@ import dev.sluice.meta.recovery.NodeDisk.Description;
 import dev.sluice.meta.recovery.NodeDisk.LoadProgress;
 import dev.sluice.meta.recovery.NodeDisk.Replica;
 import dev.sluice.meta.state.App;
+import dev.sluice.meta.state.AppCheckpoints;
 import dev.sluice.meta.state.AppRecord;
+import dev.sluice.meta.state.Checkpoint;
 import dev.sluice.meta.state.ClusterRecord;
 import dev.sluice.meta.state.Configuration;
+import dev.sluice.meta.state.DataTimes;
 import dev.sluice.meta.state.FunctionLevel;
 import dev.sluice.meta.state.HistoryPosition;
+import dev.sluice.meta.state.LoadHistory;
+import dev.sluice.meta.state.LoadOrigin;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.PartitionRecord;
+import dev.sluice.meta.state.RecordedLoad;
+import dev.sluice.meta.state.Schedule;
+import dev.sluice.meta.state.ScheduleTimes;
+import dev.sluice.wire.bulkload.BulkLoadStatus;
+import dev.sluice.wire.bulkload.LoadMode;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class MetaStateRebuilderTest {
     private static final Map<String, String> READERS = Map.of("replica_access_controller.readers", "ada");
+    private static final Schedule SCHEDULE =
+            new Schedule("local", "b", "/b", ScheduleTimes.every(3_600_000), 1, 1, 0, false, "", 0);
     private static final Description ORDERS =
             new Description("orders", 2, 3, new TreeMap<>(Map.of("default_ttl", "60")), null, HistoryPosition.UNKNOWN);
 
@@ -168,6 +185,39 @@ class MetaStateRebuilderTest {
                 .isEqualTo(90_000);
     }
 
+    /** Otherwise the load that repairs the app would be skipped as already served. */
+    @Test
+    void exportCountsAsServedOnlyIfEveryPartitionStillHasIt() {
+        assertThat(recoveredAfterLoad(70, 70)
+                        .histories()
+                        .get(0)
+                        .history()
+                        .servedExports()
+                        .base())
+                .isEqualTo(Export.at(60));
+
+        Result lostPartition = recoveredAfterLoad(70);
+        Result onePartitionBehind = recoveredAfterLoad(70, 40);
+        Result allBehind = recoveredAfterLoad(40, 40);
+        for (Result result : List.of(lostPartition, onePartitionBehind, allBehind)) {
+            assertThat(result.histories().get(0).history().servedExports().base())
+                    .isNull();
+            assertThat(result.hint()).contains("load the app again");
+        }
+        assertThat(lostPartition.hint()).contains("load 70 is published in only 1 of 2 partitions");
+        assertThat(allBehind.hint()).contains("load 70 had succeeded, but no surviving replica has it");
+    }
+
+    /** The retention may have been extended since the backup, and the recovered app may lack rows that the checkpoints have. */
+    @Test
+    void restoredScheduleDeletesNoEarlierCheckpoint() {
+        AppCheckpoints restored = recoveredAfterLoad(70, 70).histories().get(0).checkpoints();
+
+        assertThat(restored.schedule()).isEqualTo(SCHEDULE);
+        assertThat(restored.takenAtMs()).isEqualTo(80);
+        assertThat(restored.complete()).extracting(Checkpoint::isScheduled).containsExactly(false);
+    }
+
     @Test
     void droppedAppThatHasLostAPartitionBlocksNothing() {
         Result result =
@@ -261,6 +311,39 @@ class MetaStateRebuilderTest {
     private static Result withBackup(MetaState saved, NodeDisk... disks) {
         MetaBackup backup = new MetaBackup("/b", HistoryPosition.of(saved, 1, 50), saved, List.of());
         return MetaStateRebuilder.of(List.of(disks), backup, 9, false, 5_000, FunctionLevel.STEADY);
+    }
+
+    /** Rebuilds an app of two partitions from replicas with these published loads, and a backup after load 70 and a checkpoint. */
+    private static Result recoveredAfterLoad(long... published) {
+        RecordedLoad load = new RecordedLoad(
+                70,
+                new LoadOrigin("ada", 70, 60, false),
+                new LoadSource("local", "r", "c", "orders"),
+                LoadMode.REPLACE.getValue(),
+                0,
+                null,
+                new RecordedLoad.Result(BulkLoadStatus.BLS_SUCCEED, new LoadError(ErrorCode.ERR_OK, "")),
+                75);
+        Checkpoint checkpoint = new Checkpoint(80, "local", "b", "orders", 80, 85, true, false, null, false);
+        MetaState saved = saved().replay(List.of(
+                new AppRecord.AppCreated(2, "orders", "pegasus", 2, 3, new TreeMap<>(), true, false, 0),
+                new ClusterRecord.TickRaised(80),
+                new ClusterRecord.HistoryRestored(
+                        new LoadHistory(2, List.of(load), new DataTimes(70, new TreeMap<>(Map.of(70L, 60L)), null)),
+                        GenerationSizes.NONE,
+                        new AppCheckpoints(2, List.of(checkpoint), SCHEDULE, 80))));
+        Replica[] replicas = IntStream.range(0, published.length)
+                .mapToObj(index -> new Replica(
+                        new Gpid(2, index),
+                        Ballot.NONE,
+                        Ballot.NONE,
+                        1,
+                        1,
+                        ORDERS,
+                        new LoadProgress(published[index], 0, 0)))
+                .toArray(Replica[]::new);
+        MetaBackup backup = new MetaBackup("/b", HistoryPosition.of(saved, 1, 50), saved, List.of());
+        return MetaStateRebuilder.of(List.of(disk(1, "c-1", replicas)), backup, 9, true, 5_000, FunctionLevel.STEADY);
     }
 
     private static MetaState rebuilt(NodeDisk... disks) {
