@@ -131,6 +131,13 @@ final class DirectoryCopy {
 
     /** Returns false if the original was deleted or truncated since it was listed. */
     private boolean copy(Path name, long size, Pace pace) throws IOException {
+        if (size == 0) {
+            // Not opened: closing any descriptor of the engine's LOCK file would release this process's lock on it.
+            try (FileSystem.File target = files.create(to.resolve(name))) {
+                target.sync();
+            }
+            return true;
+        }
         ByteBuffer chunk = ByteBuffer.allocate((int) Math.min(CHUNK_BYTES, size));
         long at = 0;
         try (FileSystem.File source = files.openForRead(from.resolve(name));
