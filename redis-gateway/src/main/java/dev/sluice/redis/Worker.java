@@ -70,20 +70,29 @@ final class Worker implements AutoCloseable {
 
     void read(List<Batch.EntitySlot> slots) {
         Map<Table, List<Batch.EntitySlot>> byTable = new HashMap<>();
-        for (Batch.EntitySlot slot : slots) {
-            byTable.computeIfAbsent(slot.table, any -> new ArrayList<>()).add(slot);
+        // Consecutive commands mostly read the same table.
+        for (int from = 0, to = 0; from < slots.size(); from = to) {
+            Table table = slots.get(from).table;
+            while (to < slots.size() && slots.get(to).table.equals(table)) {
+                to++;
+            }
+            byTable.computeIfAbsent(table, any -> new ArrayList<>()).addAll(slots.subList(from, to));
         }
-        byTable.forEach((table, ofTable) -> {
-            List<EntityQuery> queries = new ArrayList<>(ofTable.size());
-            ofTable.forEach(slot -> queries.add(slot.query));
-            metrics.batchReads.increment();
-            table.forEachEntity(queries, (outcome, position) -> {
-                if (loop.inEventLoop()) {
-                    ofTable.get(position).complete(outcome);
-                } else {
-                    execute(() -> ofTable.get(position).complete(outcome));
-                }
-            });
+        byTable.forEach(this::readTable);
+    }
+
+    private void readTable(Table table, List<Batch.EntitySlot> slots) {
+        List<EntityQuery> queries = new ArrayList<>(slots.size());
+        for (Batch.EntitySlot slot : slots) {
+            queries.add(slot.query);
+        }
+        metrics.batchReads.increment();
+        table.forEachEntity(queries, (outcome, position) -> {
+            if (loop.inEventLoop()) {
+                slots.get(position).complete(outcome);
+            } else {
+                execute(() -> slots.get(position).complete(outcome));
+            }
         });
     }
 

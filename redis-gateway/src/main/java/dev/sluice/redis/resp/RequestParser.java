@@ -10,6 +10,7 @@ public final class RequestParser {
 
     private static final int INLINE_BYTES_MAX = 64 << 10;
     private static final int DIGITS_MAX = 10;
+    private static final int SHORT_DIGITS_MAX = 4;
 
     /** Arrays start at most this large, and grow as their content arrives. */
     private static final int FIRST_CAPACITY = 1024;
@@ -82,7 +83,16 @@ public final class RequestParser {
                         beginArray();
                     }
                 }
-                case DOLLAR -> expect(input[at++], '$', "'$'", State.LENGTH);
+                case DOLLAR -> {
+                    at = takeWholeArguments(input, at, end);
+                    if (parsed == count) {
+                        if (!emit(arguments)) {
+                            return;
+                        }
+                    } else if (at < end) {
+                        expect(input[at++], '$', "'$'", State.LENGTH);
+                    }
+                }
                 case LENGTH -> {
                     if (endsNumber(input[at++], "bulk")) {
                         beginArgument();
@@ -111,6 +121,30 @@ public final class RequestParser {
                 }
             }
         }
+    }
+
+    /** A shortcut for short arguments that have arrived whole and are well-formed. Returns the position of the first other one. */
+    private int takeWholeArguments(byte[] input, int from, int end) throws ProtocolException {
+        int at = from;
+        while (parsed < count && at < end && input[at] == '$') {
+            int next = at + 1;
+            int size = 0;
+            for (; next < end && next - at <= SHORT_DIGITS_MAX && input[next] >= '0' && input[next] <= '9'; next++) {
+                size = 10 * size + input[next] - '0';
+            }
+            int stop = next + 2 + size;
+            if (next == at + 1 || stop + 2 > end || !isLineEnd(input, next) || !isLineEnd(input, stop)) {
+                break;
+            }
+            declare(size);
+            add(Arrays.copyOfRange(input, next + 2, stop));
+            at = stop + 2;
+        }
+        return at;
+    }
+
+    private static boolean isLineEnd(byte[] input, int at) {
+        return input[at] == '\r' && input[at + 1] == '\n';
     }
 
     private void expect(byte found, char expected, String name, State next) throws ProtocolException {
@@ -176,11 +210,15 @@ public final class RequestParser {
         filled += bytes;
     }
 
-    private boolean endArgument() {
+    private void add(byte[] argument) {
         if (parsed == arguments.length) {
             arguments = Arrays.copyOf(arguments, Math.min(count, 2 * parsed));
         }
-        arguments[parsed++] = content;
+        arguments[parsed++] = argument;
+    }
+
+    private boolean endArgument() {
+        add(content);
         clearContent();
         return parsed < count || emit(arguments);
     }
