@@ -7,6 +7,7 @@ import dev.sluice.client.Cell;
 import dev.sluice.client.Entity;
 import dev.sluice.client.EntityQuery;
 import dev.sluice.client.MultiGetQuery;
+import dev.sluice.client.Outcome;
 import dev.sluice.client.Row;
 import dev.sluice.client.RowKey;
 import dev.sluice.client.ScanOptions;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -32,11 +34,22 @@ public final class ReadComparison {
                         .map(key -> new RowKey(key.getBytes(UTF_8), SORT_KEY))
                         .toList())
                 .join();
+        List<CompletableFuture<Outcome<Entity>>> outcomes = keys.stream()
+                .map(key -> new CompletableFuture<Outcome<Entity>>())
+                .toList();
+        table.forEachEntity(
+                keys.stream()
+                        .map(key -> EntityQuery.of(key.getBytes(UTF_8), SORT_KEY))
+                        .toList(),
+                (outcome, position) -> outcomes.get(position).complete(outcome));
         for (int i = 0; i < keys.size(); i++) {
             String key = keys.get(i);
             Optional<String> value = Optional.ofNullable(expected.get(key));
             assertThat(batch.get(i).map(ReadComparison::text))
                     .as("batchGet of %s", key)
+                    .isEqualTo(value);
+            assertThat(outcomes.get(i).join().resultOrThrow().value(0).map(ReadComparison::text))
+                    .as("forEachEntity of %s", key)
                     .isEqualTo(value);
             if (i < SINGLE_READS_MAX) {
                 assertThat(table.get(key.getBytes(UTF_8), SORT_KEY).join().map(ReadComparison::text))
