@@ -69,8 +69,9 @@ prepare_redis() {
     say "installing ioredis and node-redis in $directory"
     npm install --silent --ignore-scripts --no-audit --no-fund --prefix "$directory/node" ioredis@6.2.0 redis@6.4.0 >&2 || rm -rf "$directory/node"
   fi
-  [ -x "$directory/conda/bin/valkey-server" ] && [ -d "$directory/node/node_modules/redis" ] ||
+  if [ ! -x "$directory/conda/bin/valkey-server" ] || [ ! -d "$directory/node/node_modules/redis" ]; then
     say "parts of RedisGatewayTest will not run: they need micromamba and npm on PATH"
+  fi
 }
 
 # One test checks the alert rules with promtool. Debian's package is only unpacked, because installing it would start a server.
