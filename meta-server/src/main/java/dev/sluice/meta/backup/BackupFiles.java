@@ -55,6 +55,13 @@ public final class BackupFiles {
                 TIME.format(Instant.ofEpochMilli(wallMs)));
         return inStore(root, (store, path) -> {
             String directory = child(path, state.clusterId());
+            for (String newest : newestFirst(store, directory).stream().limit(1).toList()) {
+                if (positionOf(newest).compareTo(positionOf(child(directory, name))) > 0) {
+                    throw new IOException(store.describe(newest)
+                            + " is ahead of the meta state, so recover would prefer it to a new backup."
+                            + " If the meta servers' data was restored from a copy, move the existing backups away");
+                }
+            }
             try (BlockWriter out = store.create(child(directory, name))) {
                 images.export(position.term(), position.index(), state, out);
                 out.commit();
@@ -110,6 +117,11 @@ public final class BackupFiles {
                 .sorted(Comparator.reverseOrder())
                 .map(name -> child(directory, name))
                 .toList();
+    }
+
+    /** The backup's path without its time. */
+    private static String positionOf(String backup) {
+        return backup.substring(0, backup.lastIndexOf('-'));
     }
 
     private static String child(String directory, String name) {

@@ -88,6 +88,16 @@ final class BackupAndRecoveryTest {
     }
 
     @Test
+    void backupBehindAnExistingOneIsReported() throws IOException {
+        String ahead = "meta-0000000000-0000000099-0000000000000000001-20200101T000000Z";
+        Files.createFile(Files.createDirectories(root.resolve("c-1")).resolve(ahead));
+
+        backUp();
+
+        assertThat(driver.findProblem().orElseThrow()).contains(ahead + " is ahead of the meta state");
+    }
+
+    @Test
     void hangingStoreTakesOneThreadAndIsReported() {
         first.record(new ClusterRecord.FormatRaised(8));
         first.time.advance(100 * INTERVAL_MS);
