@@ -56,6 +56,7 @@ final class BoundedThreadPool implements Executor, AutoCloseable {
                 executor.shutdownNow();
             }
         } catch (InterruptedException e) {
+            executor.shutdownNow();
             Thread.currentThread().interrupt();
         }
     }

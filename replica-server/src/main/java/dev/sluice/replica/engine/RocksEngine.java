@@ -93,6 +93,9 @@ final class RocksEngine implements Engine {
         } catch (RocksDBException | IOException e) {
             database.close();
             throw failure(directory, "the engine cannot be opened", e);
+        } catch (RuntimeException e) {
+            database.close();
+            throw e;
         }
     }
 
