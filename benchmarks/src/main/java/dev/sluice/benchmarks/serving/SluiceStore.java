@@ -77,6 +77,9 @@ final class SluiceStore implements Store {
                 "--app=" + Entities.APP,
                 "--root=" + Files.createDirectories(directory.resolve("sets")),
                 "--meta=" + layout.metaServers().get(0)));
+        if (data.hasFields()) {
+            command.add("--fields=*");
+        }
         double seconds = MeasuredProcess.run(command, directory, directory.resolve("load.log"), stop)
                 .seconds();
         Files.delete(input);
@@ -173,21 +176,24 @@ final class SluiceStore implements Store {
                         Sluice.class.getName());
     }
 
+    /** Writes a table with one line per entity. */
     private Path writeInput() throws IOException, StoppedException {
         Path file = directory.resolve("rows.tsv");
         try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(file), 1 << 16)) {
-            out.write("hash_key\tsort_key\tvalue\n".getBytes(US_ASCII));
+            out.write("hash_key".getBytes(US_ASCII));
+            for (byte[] field : data.fields()) {
+                out.write('\t');
+                out.write(data.hasFields() ? field : "value".getBytes(US_ASCII));
+            }
+            out.write('\n');
             for (int entity = 0; entity < data.count(); entity++) {
                 stop.throwIfStopped();
-                byte[] key = Entities.key(new byte[0], entity);
+                out.write(Entities.key(new byte[0], entity));
                 for (int field = 0; field < data.fields().size(); field++) {
-                    out.write(key);
-                    out.write('\t');
-                    out.write(data.fields().get(field));
                     out.write('\t');
                     out.write(data.value(entity, field));
-                    out.write('\n');
                 }
+                out.write('\n');
             }
         }
         return file;
