@@ -49,6 +49,7 @@ record ServingReport(Entities data, Map<Subject, Figures> figures) {
         if (data.hasFields()) {
             targets.add(against(Subject.KVROCKS, Scenario.THOUSAND, 50, 0.25));
             targets.add(against(Subject.VALKEY, Scenario.THOUSAND, 50, 3));
+            targets.add(loadAgainstValkey(1.2));
         } else {
             targets.add(against(Subject.KVROCKS, Scenario.THOUSAND, 50, 0.5));
             targets.add(against(Subject.KVROCKS, Scenario.THOUSAND, 99, 0.8));
@@ -56,6 +57,20 @@ record ServingReport(Entities data, Map<Subject, Figures> figures) {
         targets.add(against(Subject.KVROCKS, Scenario.SMALL_CACHE, 50, 0.8));
         targets.add(ratio(Scenario.BESIDE_BATCHES, 99, "alone", find(Subject.SLUICE, Scenario.ALONE), 3));
         return targets.stream().flatMap(Optional::stream).toList();
+    }
+
+    private Optional<Target> loadAgainstValkey(double max) {
+        Figures own = figures.get(Subject.SLUICE);
+        Figures peer = figures.get(Subject.VALKEY);
+        if (own == null || peer == null) {
+            return Optional.empty();
+        }
+        double ratio = own.loadSeconds() / peer.loadSeconds();
+        return Optional.of(new Target(
+                Output.text(
+                        "%s, load: time ÷ valkey-cli --pipe is %.2f, target %.2f or less", data.layout(), ratio, max),
+                ratio,
+                ratio <= max));
     }
 
     private Optional<Target> against(Subject peer, Scenario scenario, int percentile, double max) {
