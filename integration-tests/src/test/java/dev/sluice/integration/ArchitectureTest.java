@@ -285,6 +285,9 @@ final class ArchitectureTest {
 
     @ArchTest
     static final ArchRule NOBODY_LOOKS_FOR_A_MOUNT_POINT = noClasses()
+            .that()
+            // A file system must name the type in the methods that it overrides.
+            .resideOutsideOfPackage("dev.sluice.bulkload.input.remote")
             .should()
             .dependOnClassesThat()
             .areAssignableTo(FileStore.class)

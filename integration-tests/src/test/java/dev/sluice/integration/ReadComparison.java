@@ -20,18 +20,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Compares each kind of read of a table with a map from hash keys to values. All sort keys are empty. */
+/** Compares each kind of read of a table with a map from hash keys to values. All rows have the same sort key. */
 public final class ReadComparison {
-    private static final byte[] SORT_KEY = new byte[0];
     private static final int SINGLE_READS_MAX = 4;
 
     private ReadComparison() {}
 
-    public static void assertReads(Table table, Map<String, String> expected) {
+    public static void assertReads(Table table, byte[] sortKey, Map<String, String> expected) {
         List<String> keys = new ArrayList<>(List.of("never written"));
         keys.addAll(expected.keySet());
         List<Optional<byte[]>> batch = table.batchGet(keys.stream()
-                        .map(key -> new RowKey(key.getBytes(UTF_8), SORT_KEY))
+                        .map(key -> new RowKey(key.getBytes(UTF_8), sortKey))
                         .toList())
                 .join();
         List<CompletableFuture<Outcome<Entity>>> outcomes = keys.stream()
@@ -39,7 +38,7 @@ public final class ReadComparison {
                 .toList();
         table.forEachEntity(
                 keys.stream()
-                        .map(key -> EntityQuery.of(key.getBytes(UTF_8), SORT_KEY))
+                        .map(key -> EntityQuery.of(key.getBytes(UTF_8), sortKey))
                         .toList(),
                 (outcome, position) -> outcomes.get(position).complete(outcome));
         for (int i = 0; i < keys.size(); i++) {
@@ -52,7 +51,7 @@ public final class ReadComparison {
                     .as("forEachEntity of %s", key)
                     .isEqualTo(value);
             if (i < SINGLE_READS_MAX) {
-                assertThat(table.get(key.getBytes(UTF_8), SORT_KEY).join().map(ReadComparison::text))
+                assertThat(table.get(key.getBytes(UTF_8), sortKey).join().map(ReadComparison::text))
                         .as("get of %s", key)
                         .isEqualTo(value);
                 List<Cell> cells = table.multiGetAll(key.getBytes(UTF_8), MultiGetQuery.all())

@@ -482,7 +482,7 @@ final class Sequence {
             assertThat(digests.faults(SequenceCluster.REPLICAS)).isEmpty();
             assertThat(digests.rows()).isEqualTo(found.size());
         });
-        ReadComparison.assertReads(cluster.readersTable(app), model.rows());
+        ReadComparison.assertReads(cluster.readersTable(app), SequenceCluster.SORT_KEY, model.rows());
         assertThat(admin.loadHistory(app))
                 .as("load history")
                 .extracting(LoadHistoryEntry::status)

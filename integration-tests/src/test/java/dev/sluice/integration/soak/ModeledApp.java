@@ -175,7 +175,7 @@ final class ModeledApp {
         });
         Map<String, String> texts = new TreeMap<>();
         expected.forEach((key, value) -> texts.put(key, value.text()));
-        ReadComparison.assertReads(cluster.reader().table(name()), texts);
+        ReadComparison.assertReads(cluster.reader().table(name()), SORT_KEY, texts);
     }
 
     void assertRows(Table table, Map<String, Value> expected) {
