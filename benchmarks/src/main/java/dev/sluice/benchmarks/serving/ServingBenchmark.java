@@ -56,7 +56,7 @@ public final class ServingBenchmark implements Callable<Integer> {
 
     @Option(
             names = "--seconds",
-            defaultValue = "5",
+            defaultValue = "3",
             paramLabel = "S",
             description =
                     "How long each store is measured with 1,000 entities per call. Smaller reads take a part of that.")
