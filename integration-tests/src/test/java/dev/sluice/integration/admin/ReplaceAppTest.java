@@ -22,6 +22,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -40,11 +42,19 @@ final class ReplaceAppTest {
     private final AtomicInteger rounds = new AtomicInteger();
     private Onebox onebox;
 
+    @BeforeEach
+    void start(@TempDir Path directory) throws Exception {
+        onebox = Onebox.start(OneboxLayout.onFreePorts(directory.resolve("cluster"), 1, 3));
+    }
+
+    @AfterEach
+    void stop() {
+        onebox.close();
+    }
+
     @Test
     void readsContinueThroughARestoreAndAChangeOfThePartitionCount(@TempDir Path directory) throws Exception {
-        try (Onebox started = Onebox.start(OneboxLayout.onFreePorts(directory.resolve("cluster"), 1, 3));
-                SluiceClient client = SluiceClient.connect(started.layout().metaServers(), ClientOptions.DEFAULTS)) {
-            onebox = started;
+        try (SluiceClient client = SluiceClient.connect(onebox.layout().metaServers(), ClientOptions.DEFAULTS)) {
             SharedCluster.makeHealthy(onebox, client);
             Table users = create(client, "users", 2);
             Path backups = directory.resolve("backups");

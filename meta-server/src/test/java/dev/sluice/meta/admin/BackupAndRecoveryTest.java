@@ -75,15 +75,14 @@ final class BackupAndRecoveryTest {
         assertThat(driver.findProblem().orElseThrow()).contains("needs format version 8");
 
         first.record(new ClusterRecord.FormatRaised(8));
-        Path foreign =
-                Files.writeString(Files.createDirectories(root.resolve("c-1")).resolve("notes"), "kept");
+        Files.writeString(Files.createDirectories(root.resolve("c-1")).resolve("notes"), "kept");
         for (int backup = 0; backup < 30; backup++) {
             first.time.advance(INTERVAL_MS);
             storeWork.remove().run();
         }
 
         assertThat(driver.findProblem()).isEmpty();
-        assertThat(foreign.getParent().toFile().list()).hasSize(24 + 1).contains("notes");
+        assertThat(root.resolve("c-1").toFile().list()).hasSize(24 + 1).contains("notes");
         assertThat(directory.resolve("images")).isEmptyDirectory();
     }
 

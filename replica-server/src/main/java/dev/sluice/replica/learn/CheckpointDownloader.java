@@ -6,6 +6,7 @@ import dev.sluice.common.file.DiskSpaceReservations;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.rpc.RpcClient;
 import dev.sluice.common.time.EventLoop;
+import dev.sluice.replica.storage.Throttle;
 import dev.sluice.wire.internal.LearnFile;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -7,6 +7,7 @@ import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.time.Clock;
 import dev.sluice.replica.engine.EngineMaintenance;
+import dev.sluice.replica.storage.Throttle;
 import dev.sluice.wire.internal.LearnFile;
 import dev.sluice.wire.internal.LearnFileReply;
 import dev.sluice.wire.internal.LearnFileRequest;

@@ -12,7 +12,7 @@ import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.testing.CrashableFileSystem.Operation;
 import dev.sluice.replica.disk.DataDirectory;
 import dev.sluice.replica.driver.OneNode;
-import dev.sluice.replica.learn.Throttle;
+import dev.sluice.replica.storage.Throttle;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
-package dev.sluice.replica.learn;
+package dev.sluice.replica.storage;
 
-/** Limits the rate of checkpoint transfers. */
+/** Limits the rate of copies of replica files. */
 @FunctionalInterface
 public interface Throttle {
     /** Never waits. */
