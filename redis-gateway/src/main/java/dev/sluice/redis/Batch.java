@@ -57,6 +57,7 @@ final class Batch implements Reads {
     private final List<Slot<?>> slots = new ArrayList<>();
     private final List<EntitySlot> entitySlots = new ArrayList<>();
     private final Queue<CallSlot<?>> waitingCalls = new ArrayDeque<>();
+    private int concurrentCalls = CONCURRENT_CALLS_MAX;
     private int planned;
     private int kept;
     private int unfinished;
@@ -214,6 +215,12 @@ final class Batch implements Reads {
     }
 
     @Override
+    public <T> Supplier<T> largeCall(Supplier<CompletableFuture<T>> read, ToLongFunction<T> size) {
+        concurrentCalls = 1;
+        return call(read, size);
+    }
+
+    @Override
     public Reply plan(Step step) {
         int first = slots.size();
         int number = ++planned;
@@ -254,7 +261,7 @@ final class Batch implements Reads {
         } else if (!entitySlots.isEmpty()) {
             worker.readSoon(entitySlots);
         }
-        for (int i = 0; i < CONCURRENT_CALLS_MAX && !waitingCalls.isEmpty(); i++) {
+        for (int i = 0; i < concurrentCalls && !waitingCalls.isEmpty(); i++) {
             startCall();
         }
         return true;

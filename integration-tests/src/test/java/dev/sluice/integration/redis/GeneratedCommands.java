@@ -76,6 +76,7 @@ final class GeneratedCommands {
                         List.of("ECHO", field),
                         List.of("SELECT", "0"),
                         List.of("NOSUCH"),
+                        List.of("AUTH", "default", field),
                         List.of("CLIENT", "NOSUCH"),
                         List.of("CONFIG", "GET", "appendonly"),
                         List.of("CLIENT", "GETNAME"),

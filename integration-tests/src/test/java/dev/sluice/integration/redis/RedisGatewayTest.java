@@ -329,6 +329,9 @@ final class RedisGatewayTest {
                     .allMatch(reply -> reply.text().equals(LARGE));
             assertThat(redis.ask("MGET", "shared:large", "shared:large", "shared:large"))
                     .startsWith("-ERR the reply exceeds reply_bytes_max");
+            put(table, "single", "f", LARGE);
+            assertThat(redis.ask("HRANDFIELD", "shared:single", "-100", "WITHVALUES"))
+                    .startsWith("-ERR the reply exceeds reply_bytes_max");
             // This hash exceeds the servers' limit, which fails the whole request to its partition.
             List<Value> replies = redis.pipeline(List.of(
                     List.of("STRLEN", "shared:huge"),

@@ -46,7 +46,7 @@ final class RedisGatewayAccessTest {
                             "connections_max",
                             "2",
                             "password_file",
-                            Files.writeString(directory.resolve("passwords"), "old secret\n\nnew secret\n")
+                            Files.writeString(directory.resolve("passwords"), "old secret\n\n \nnew secret\n")
                                     .toString(),
                             "tls_certificate",
                             port.certificate().toString(),
@@ -65,6 +65,7 @@ final class RedisGatewayAccessTest {
                 }
                 assertThat(redis.ask("HELLO", "3")).startsWith("-NOAUTH ");
                 assertThat(redis.ask("AUTH", "")).startsWith("-WRONGPASS ");
+                assertThat(redis.ask("AUTH", " ")).startsWith("-WRONGPASS ");
                 assertThat(redis.ask("AUTH", "root", "new secret")).startsWith("-WRONGPASS ");
                 assertThat(redis.ask("HELLO", "3", "AUTH", "default", "secret")).startsWith("-WRONGPASS ");
                 assertThat(gateway.metric("redis_authentication_failures")).isEqualTo(3);

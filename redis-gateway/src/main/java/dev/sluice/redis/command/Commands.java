@@ -41,10 +41,20 @@ public final class Commands {
         READ,
         /** Reads no rows; queued in a transaction. */
         LOCAL,
+        /** Like {@link #LOCAL}, and also before authentication. */
+        LOGIN,
         /** Runs at once in a transaction. */
         TRANSACTION,
         /** Like {@link #TRANSACTION}, and also before authentication. */
-        HANDSHAKE
+        LOGOUT;
+
+        boolean needsAuthentication() {
+            return this != LOGIN && this != LOGOUT;
+        }
+
+        boolean isQueued() {
+            return this != TRANSACTION && this != LOGOUT;
+        }
     }
 
     /**
@@ -99,10 +109,10 @@ public final class Commands {
         local("multi", 1, Kind.TRANSACTION, (session, args) -> session.multi());
         local("exec", 1, Kind.TRANSACTION, (session, args) -> session.exec());
         local("discard", 1, Kind.TRANSACTION, (session, args) -> session.discard());
-        local("hello", -1, Kind.HANDSHAKE, Session::hello);
-        local("auth", -2, Kind.HANDSHAKE, Session::auth);
-        local("reset", 1, Kind.HANDSHAKE, (session, args) -> session.reset());
-        local("quit", -1, Kind.HANDSHAKE, (session, args) -> session.quit());
+        local("hello", -1, Kind.LOGIN, Session::hello);
+        local("auth", -2, Kind.LOGIN, Session::auth);
+        local("reset", 1, Kind.LOGOUT, (session, args) -> session.reset());
+        local("quit", -1, Kind.LOGOUT, (session, args) -> session.quit());
     }
 
     private void read(String name, int arity, int lastKey, BiFunction<Arguments, Reads, Reply> plan) {

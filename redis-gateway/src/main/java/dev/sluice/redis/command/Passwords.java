@@ -21,12 +21,12 @@ public final class Passwords {
         this.digests = digests;
     }
 
-    /** Reads one password from each line that is not empty. Throws a {@link ConfigException} if there is none. */
+    /** Reads one password from each line that is not blank. Throws a {@link ConfigException} if there is none. */
     public static Passwords read(Path file) {
         List<byte[]> digests;
         try {
             digests = Files.readAllLines(file, ISO_8859_1).stream()
-                    .filter(line -> !line.isEmpty())
+                    .filter(line -> !line.isBlank())
                     .map(line -> digest(line.getBytes(ISO_8859_1)))
                     .toList();
         } catch (IOException e) {

@@ -19,6 +19,9 @@ public interface Reads {
      */
     <T> Supplier<T> call(Supplier<CompletableFuture<T>> read, ToLongFunction<T> bytes);
 
+    /** Like {@link #call}, for a read that holds much memory while it runs. The calls of its batch then run one at a time. */
+    <T> Supplier<T> largeCall(Supplier<CompletableFuture<T>> read, ToLongFunction<T> bytes);
+
     /** Plans a step. The returned reply is an error if the step is invalid or one of its reads fails. */
     Reply plan(Step step);
 }

@@ -114,9 +114,17 @@ final class RowCommands {
         if (count < -RANDOM_FIELDS_MAX) {
             throw new CommandException("ERR value is out of range: expected at least " + -RANDOM_FIELDS_MAX);
         }
-        Supplier<List<Cell>> hash = readHash(args.get(1), reads);
+        Keyspace.Key key = keyspace.resolve(args.get(1));
+        // With repetitions, the reply may be much larger than the hash.
+        Supplier<List<Cell>> choice = reads.largeCall(
+                () -> key.table()
+                        .getEntities(List.of(EntityQuery.all(key.hashKey())))
+                        .thenApply(entities -> choose(fieldsOf(entities.get(0)), count)),
+                fields -> fields.stream()
+                        .mapToLong(field -> (long) field.sortKey().length + field.value().length)
+                        .sum());
         return out -> {
-            List<Cell> chosen = choose(hash.get(), count);
+            List<Cell> chosen = choice.get();
             if (args.size() == 2) {
                 out.bulk(chosen.isEmpty() ? null : chosen.get(0).sortKey());
                 return;
@@ -143,7 +151,7 @@ final class RowCommands {
         }
         List<Cell> shuffled = new ArrayList<>(fields);
         Collections.shuffle(shuffled, random);
-        return shuffled.subList(0, (int) Math.min(Math.abs(count), fields.size()));
+        return List.copyOf(shuffled.subList(0, (int) Math.min(Math.abs(count), fields.size())));
     }
 
     private static Reply list(Supplier<List<Cell>> hash, Function<Cell, byte[]> part) {
@@ -162,10 +170,12 @@ final class RowCommands {
     private Supplier<List<Cell>> readHash(byte[] name, Reads reads) {
         Keyspace.Key key = keyspace.resolve(name);
         Supplier<Entity> entity = reads.entity(key.table(), EntityQuery.all(key.hashKey()));
-        return () -> {
-            List<Cell> rows = entity.get().cells();
-            return rows.isEmpty() || rows.get(0).sortKey().length > 0 ? rows : rows.subList(1, rows.size());
-        };
+        return () -> fieldsOf(entity.get());
+    }
+
+    private static List<Cell> fieldsOf(Entity entity) {
+        List<Cell> rows = entity.cells();
+        return rows.isEmpty() || rows.get(0).sortKey().length > 0 ? rows : rows.subList(1, rows.size());
     }
 
     private static Optional<byte[]> field(Entity entity, int position) {

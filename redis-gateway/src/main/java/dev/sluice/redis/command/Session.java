@@ -58,7 +58,7 @@ public final class Session {
     public Step accept(byte[][] request, long bytes) {
         Arguments args = new Arguments(request);
         Commands.Command command = commands.find(args);
-        if (!isAuthenticated && (command == null || command.kind() != Commands.Kind.HANDSHAKE)) {
+        if (!isAuthenticated && (command == null || command.kind().needsAuthentication())) {
             return refuse("NOAUTH Authentication required.");
         }
         if (command == null) {
@@ -68,9 +68,7 @@ public final class Session {
         if (malformed != null) {
             return refuse(malformed);
         }
-        if (queued == null
-                || command.kind() == Commands.Kind.TRANSACTION
-                || command.kind() == Commands.Kind.HANDSHAKE) {
+        if (queued == null || !command.kind().isQueued()) {
             return run(command, args);
         }
         if (queuedBytes + bytes > transactionBytesMax) {
