@@ -395,7 +395,7 @@ struct ClusterInfoResponse {
     3: list<string> values = [];
     // Sluice extensions.
     1001: optional string clusterId;
-    1002: optional list<base.WireAddress> replicaServers;  // a few live ones, which can name the leader later
+    1002: optional list<string> replicaServers;  // host:port of a few live ones, which can name the leader later
 }
 
 // Sluice's own. Asks a replica server for the meta leader that it is registered with.

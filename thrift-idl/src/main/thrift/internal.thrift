@@ -131,7 +131,7 @@ struct DiskHealth {
     4: i64 longestWaitMs;            // the maximum of waitMs in the last 10 seconds
     5: optional string error;        // a current or recent I/O error
     6: bool receivesTransfers;       // loads or learners are writing to it
-    7: optional list<base.WireGpid> replicas;  // absent while the disk is fast and not barred
+    7: optional list<string> replicas;  // as "1.0"; absent while the disk is fast and not barred
 }
 
 struct Beat {
@@ -264,7 +264,7 @@ struct DiskReport {
     4: i64 availableBytes;
     5: i32 replicas;
     6: optional string trouble;      // the disk's error; with capacityBytes 0: unused since the node started
-    7: optional list<base.WireGpid> partitions;  // of its replicas; absent if it is unusable, or the node's only directory
+    7: optional list<string> partitions;  // of its replicas, as "1.0"; absent if it is unusable, or the node's only directory
     8: optional i64 device;          // identifies its file system
 }
 

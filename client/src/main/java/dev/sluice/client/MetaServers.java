@@ -2,8 +2,6 @@ package dev.sluice.client;
 
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.MetaLeaderDiscovery;
-import dev.sluice.common.rpc.Wire;
-import dev.sluice.wire.WireAddress;
 import dev.sluice.wire.admin.ClusterInfoResponse;
 import java.util.List;
 import java.util.Optional;
@@ -95,9 +93,9 @@ final class MetaServers {
         known = MetaLeaderDiscovery.learned(
                 info, Stream.concat(seeds.stream(), Stream.of(from)).distinct().toList());
         position = known.indexOf(from);
-        List<WireAddress> named = info.getReplicaServers();
+        List<String> named = info.getReplicaServers();
         if (named != null && !named.isEmpty()) {
-            replicaServers = Wire.hostPorts(named);
+            replicaServers = named.stream().map(HostPort::parse).toList();
         }
         return Optional.empty();
     }

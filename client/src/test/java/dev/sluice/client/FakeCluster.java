@@ -184,7 +184,9 @@ final class FakeCluster {
                                 .setErr(Wire.error(
                                         address.equals(leader) ? ErrorCode.ERR_OK : ErrorCode.ERR_FORWARD_TO_OTHERS))
                                 .setClusterId(clusterId)
-                                .setReplicaServers(Wire.addresses(namedReplicaServers))
+                                .setReplicaServers(namedReplicaServers.stream()
+                                        .map(HostPort::toString)
+                                        .toList())
                                 .setKeys(List.of("primary_meta_server", "meta_servers"))
                                 .setValues(List.of(leader.toString(), group))));
     }

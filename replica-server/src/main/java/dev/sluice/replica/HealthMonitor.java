@@ -2,7 +2,6 @@ package dev.sluice.replica;
 
 import dev.sluice.common.Gpid;
 import dev.sluice.common.metrics.Metrics;
-import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.disk.DataDirectory;
@@ -121,7 +120,7 @@ public final class HealthMonitor {
                     || health.getLongestWaitMs() >= internalConstants.STALLED_WRITE_MS
                     || barred.contains(health.getPath())) {
                 health.setReplicas(replicas.partitionsIn(watch.directory()).stream()
-                        .map(Wire::gpid)
+                        .map(Gpid::toString)
                         .toList());
             }
             beat.addToDisks(health);

@@ -1,12 +1,10 @@
 package dev.sluice.replica;
 
 import dev.sluice.common.Gpid;
-import dev.sluice.common.rpc.Wire;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.disk.DiskStatus;
 import dev.sluice.replica.lifecycle.Replicas;
 import dev.sluice.replica.node.NodeStream;
-import dev.sluice.wire.WireGpid;
 import dev.sluice.wire.internal.Beat;
 import dev.sluice.wire.internal.DiskReport;
 import dev.sluice.wire.internal.EpochOrder;
@@ -148,14 +146,14 @@ final class NodeStreamAdapter implements Replicas.Listener, NodeStream.Node {
                 .toList();
     }
 
-    private @Nullable List<WireGpid> partitionsIn(DiskStatus disk) {
+    private @Nullable List<String> partitionsIn(DiskStatus disk) {
         Replicas down = replicas;
         if (down == null || data.usable().size() == 1 || disk.capacityBytes() == 0) {
             return null;
         }
         return down.all().stream()
                 .filter(replica -> replica.path().startsWith(disk.directory().path()))
-                .map(replica -> Wire.gpid(replica.gpid()))
+                .map(replica -> replica.gpid().toString())
                 .toList();
     }
 }

@@ -28,6 +28,10 @@ enum Release {
         this.format = format;
     }
 
+    String commit() {
+        return commit;
+    }
+
     /** The newest format version that the release reads. */
     int format() {
         return format;

@@ -76,7 +76,8 @@ final class NodeQueries {
         info.put("format", identity.format().get());
         return refuseClusterInfo(ErrorCode.ERR_OK)
                 .setClusterId(state.clusterId())
-                .setReplicaServers(Wire.addresses(someOf(spread.alive())))
+                .setReplicaServers(
+                        someOf(spread.alive()).stream().map(HostPort::toString).toList())
                 .setKeys(new ArrayList<>(info.keySet()))
                 .setValues(new ArrayList<>(info.values()));
     }

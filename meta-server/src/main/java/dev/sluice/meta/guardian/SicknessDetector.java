@@ -2,7 +2,6 @@ package dev.sluice.meta.guardian;
 
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
-import dev.sluice.common.rpc.Wire;
 import dev.sluice.meta.guardian.Sickness.Condition;
 import dev.sluice.wire.internal.Beat;
 import dev.sluice.wire.internal.DiskHealth;
@@ -168,7 +167,7 @@ public final class SicknessDetector {
             boolean areAllBarred = true;
             for (DiskHealth disk : beat.getDisks()) {
                 Set<Gpid> replicas = disk.isSetReplicas()
-                        ? disk.getReplicas().stream().map(Wire::gpid).collect(Collectors.toSet())
+                        ? disk.getReplicas().stream().map(Gpid::parse).collect(Collectors.toSet())
                         : Set.of();
                 if (disk.getLongestWaitMs() >= internalConstants.STALLED_WRITE_MS) {
                     replicas.forEach(gpid -> waitsMs.put(gpid, disk.getLongestWaitMs()));

@@ -2,7 +2,6 @@ package dev.sluice.meta.load;
 
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
-import dev.sluice.common.rpc.Wire;
 import dev.sluice.wire.internal.DiskReport;
 import java.util.Comparator;
 import java.util.List;
@@ -20,7 +19,7 @@ public record ReplicaDisk(String directories, long freeBytes) {
         List<DiskReport> usable =
                 disks.stream().filter(DiskReport::isSetPartitions).toList();
         return usable.stream()
-                .filter(disk -> disk.getPartitions().contains(Wire.gpid(gpid)))
+                .filter(disk -> disk.getPartitions().contains(gpid.toString()))
                 .findFirst()
                 .or(() -> usable.stream().max(Comparator.comparingLong(DiskReport::getAvailableBytes)))
                 .map(found -> of(
