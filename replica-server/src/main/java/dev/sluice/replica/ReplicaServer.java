@@ -87,7 +87,7 @@ public final class ReplicaServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaServer.class);
 
     /** The departure has its own timeout; this one covers a stuck control loop. */
-    private static final long LEAVE_MS_MAX = 2_000;
+    private static final long LEAVE_MS_MAX = 5_000;
 
     /** Static, because all servers in this process share the CPUs. */
     private static final Turns ALL_PROCESSORS_BUT_ONE =
@@ -301,11 +301,11 @@ public final class ReplicaServer implements AutoCloseable {
         }
     }
 
-    /** Closes all resources in reverse order of opening, starting with the network endpoints. */
     public Metrics metrics() {
         return metrics;
     }
 
+    /** Closes all resources in reverse order of opening, starting with the network endpoints. */
     @Override
     public synchronized void close() {
         while (!opened.isEmpty()) {

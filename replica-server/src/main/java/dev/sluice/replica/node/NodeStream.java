@@ -66,6 +66,8 @@ public final class NodeStream implements AutoCloseable {
     private static final Backoff WELCOME = new Backoff(300, 3_000);
 
     private static final long SILENCE_MS_MIN = 1_000;
+    private static final long LEAVE_SEARCH_MS_MAX = 3_000;
+    private static final long LEAVE_CHECK_MS = 20;
     private static final int ANSWER_MS = 1_000;
     private static final int REPORTS_PER_FRAME_MAX = 1_000;
     private static final long NEVER = Long.MIN_VALUE;
@@ -571,22 +573,28 @@ public final class NodeStream implements AutoCloseable {
     }
 
     /**
-     * Stops serving and notifies the leader, which then need not wait for the lease to expire. Thread-safe. Completes within a second, or
-     * immediately if there is no leader.
+     * Stops serving and notifies the leader, which then need not wait for the lease to expire. Thread-safe. During a leader change, the node
+     * first keeps serving for up to three seconds while it looks for the new leader. The departure itself takes at most a second.
      */
     public CompletableFuture<Void> leave() {
         CompletableFuture<Void> left = new CompletableFuture<>();
-        loop.execute(() -> {
-            RpcStream<NodeStreamUp> open = stream;
-            if (closed || open == null || !isRegistered || !leaderSupportsDeparture || departure != null) {
-                left.complete(null);
-                return;
-            }
+        loop.execute(() -> leaveOnceRegistered(left, LEAVE_SEARCH_MS_MAX));
+        return left;
+    }
+
+    private void leaveOnceRegistered(CompletableFuture<Void> left, long remainingMs) {
+        RpcStream<NodeStreamUp> open = stream;
+        if (closed || !leaderSupportsDeparture || departure != null) {
+            left.complete(null);
+        } else if (open != null && isRegistered) {
             NodeStreamUp farewell = new NodeStreamUp().setFarewell(new Farewell(identity.incarnation()));
             departure = new Departure(loop, node::reports, () -> open.send(farewell), left);
             departure.begin(lease);
-        });
-        return left;
+        } else if (lease.isValid() && remainingMs > 0) {
+            loop.schedule(LEAVE_CHECK_MS, () -> leaveOnceRegistered(left, remainingMs - LEAVE_CHECK_MS));
+        } else {
+            left.complete(null);
+        }
     }
 
     /** Closes the stream. The lease stays valid until it expires. */

@@ -172,6 +172,27 @@ class NodeStreamTest {
     }
 
     @Test
+    void aNodeThatLeavesDuringALeaderChangeNotifiesTheNewLeader() throws IOException {
+        NodeStream stream = start();
+        time.advance(1_000);
+        network.block(SELF, leader);
+        network.block(leader, SELF);
+        time.advance(ELECTION_MS);
+        assertThat(stream.leader()).isNull();
+
+        CompletableFuture<Void> left = stream.leave();
+        time.advance(100);
+        assertThat(left).isNotDone();
+        assertThat(lease.isValid()).isTrue();
+
+        leader = METAS.get(1);
+        term++;
+        time.advance(2_000);
+        assertThat(farewells).isOne();
+        assertThat(left).isCompleted();
+    }
+
+    @Test
     void aLeaderOfAnEarlierReleaseGetsNoDeparture() throws IOException {
         takesFarewell = false;
         NodeStream stream = start();
