@@ -56,6 +56,9 @@ final class ReadHandlers {
     /** The network thread leaves a batch read with more parts to the pool. */
     private static final int PARTS_FROM_MEMORY_MAX = 16;
 
+    /** One less than the default size of the read pool, so that one batch read leaves a thread to other reads. */
+    private static final int PARTS_AT_ONCE = 3;
+
     private static final int ROWS_BETWEEN_DEADLINE_CHECKS = 256;
 
     private final RequestThrottler gates;
@@ -66,8 +69,6 @@ final class ReadHandlers {
     private final ReadLimits limits;
     private final Scans scans;
     private final LatencyMeter latency;
-    private final BatchParallelism parallelism =
-            new BatchParallelism(Runtime.getRuntime().availableProcessors());
     private final SlowQueries slowQueries = new SlowQueries();
 
     ReadHandlers(
@@ -246,10 +247,7 @@ final class ReadHandlers {
                     new EntityReading(parts.size() <= PARTS_FROM_MEMORY_MAX),
                     ReadHandlers::bytesOf,
                     true,
-                    parts.size() == 1
-                            ? ReadSubmitter.AT_ONCE
-                            : new ReadSubmitter.FewAtATime(
-                                    parallelism.partsAtOnce(TimeUnit.NANOSECONDS.toMillis(clock.nowNanos()))));
+                    parts.size() == 1 ? ReadSubmitter.AT_ONCE : new ReadSubmitter.FewAtATime(PARTS_AT_ONCE));
             EntityReply reply = new EntityReply(parts.size(), responder);
             for (int i = 0; i < parts.size(); i++) {
                 EntityPart part = parts.get(i);
@@ -308,9 +306,6 @@ final class ReadHandlers {
     private <Q extends TBase<?, ?>, R extends TBase<?, ?>> void begin(Read<Q, R> read) {
         // Measure from here, so that app throttling does not count as latency of the node.
         long beganNanos = clock.nowNanos();
-        if (read.isForeground() && read.submitter().equals(ReadSubmitter.AT_ONCE)) {
-            parallelism.onSingleRead(TimeUnit.NANOSECONDS.toMillis(beganNanos));
-        }
         if (!serves(read, read.replica().view())) {
             read.responder().fail(ErrorCode.ERR_INVALID_STATE);
         } else if (read.gate().readBytes().isLimited()
