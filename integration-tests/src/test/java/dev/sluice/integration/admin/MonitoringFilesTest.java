@@ -13,6 +13,7 @@ import dev.sluice.common.metrics.TlsMetrics;
 import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
+import dev.sluice.integration.redis.TestGateway;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -107,8 +108,14 @@ class MonitoringFilesTest {
                 }
                 return meters.contains("checkpoint_age_seconds");
             });
-            // This cluster has no certificate, so the metric has no series. AlertsTest covers it.
-            meters.add(TlsMetrics.EXPIRY);
+            try (TestGateway gateway = TestGateway.start(layout.metaServers())) {
+                scrape(new HostPort("127.0.0.1", gateway.httpPort()))
+                        .lines()
+                        .forEach(line -> meters.add(line.replaceFirst("[{ ].*", "")));
+            }
+            // This cluster has no certificate and no sick disk, so these metrics have no series. AlertsTest covers
+            // them.
+            meters.addAll(List.of(TlsMetrics.EXPIRY, "sick_storage"));
         }
         return meters;
     }

@@ -34,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class KilledDuringCheckpointTest {
     private static final int PARTITIONS = 2;
     private static final int ROWS = 8_000;
+    private static final int WRITES_IN_FLIGHT = 200;
     private static final int VALUE_BYTES = 500;
     private static final String COPY = "copy";
     private static final String BYTES_PER_SECOND = "replica.bulk-load-bytes-per-second-max";
@@ -61,6 +62,9 @@ final class KilledDuringCheckpointTest {
             byte[] value = new byte[VALUE_BYTES];
             random.nextBytes(value);
             writes.add(cluster.client().table(APP).put(bytes("order-" + row), bytes(""), value));
+            if (row >= WRITES_IN_FLIGHT) {
+                writes.get(row - WRITES_IN_FLIGHT).join();
+            }
         }
         writes.forEach(CompletableFuture::join);
         String directoryOfCheckpoints = directory.resolve("checkpoints").toString();

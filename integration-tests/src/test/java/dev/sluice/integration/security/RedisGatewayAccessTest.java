@@ -68,7 +68,7 @@ final class RedisGatewayAccessTest {
                 assertThat(redis.ask("AUTH", " ")).startsWith("-WRONGPASS ");
                 assertThat(redis.ask("AUTH", "root", "new secret")).startsWith("-WRONGPASS ");
                 assertThat(redis.ask("HELLO", "3", "AUTH", "default", "secret")).startsWith("-WRONGPASS ");
-                assertThat(gateway.metric("redis_authentication_failures")).isEqualTo(3);
+                assertThat(gateway.metric("redis_authentication_failures")).isEqualTo(4);
                 assertThat(redis.ask("AUTH", "old secret")).isEqualTo("+OK");
                 assertThat(redis.ask("HGETALL", "open:key")).isEqualTo("*[$field, $value]");
                 assertThat(redis.ask("HGETALL", "closed:key")).startsWith("-NOPERM ");
