@@ -31,11 +31,15 @@ public final class Launcher {
         String home = System.getProperty("sluice.home");
         return home != null
                 ? List.of(Path.of(home, "bin", "sluice").toAbsolutePath().toString())
-                : List.of(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-cp",
-                        OneboxProcesses.OUR_CLASSES,
-                        Sluice.class.getName());
+                : command(OneboxProcesses.OUR_CLASSES);
+    }
+
+    static List<String> command(String classPath) {
+        return List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-cp",
+                classPath,
+                Sluice.class.getName());
     }
 
     /** Starts a Redis gateway beside the servers. Returns its port once it answers. */

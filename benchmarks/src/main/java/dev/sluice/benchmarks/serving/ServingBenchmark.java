@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -47,6 +48,13 @@ public final class ServingBenchmark implements Callable<Integer> {
     private List<Subject> subjects;
 
     @Option(
+            names = "--baseline",
+            paramLabel = "DIR",
+            description = "Directory with the jars of the store 'baseline', such as lib/ of an earlier release."
+                    + " Without it, the baseline is this build, which shows the noise.")
+    private @Nullable Path baseline;
+
+    @Option(
             names = "--fields",
             split = ",",
             defaultValue = "1,10",
@@ -79,6 +87,9 @@ public final class ServingBenchmark implements Callable<Integer> {
         if (!List.of(1, 10).containsAll(layouts)) {
             throw new ParameterException(spec.commandLine(), "--fields " + layouts + ": expected 1, 10 or both");
         }
+        if (baseline != null && !subjects.contains(Subject.BASELINE)) {
+            throw new ParameterException(spec.commandLine(), "--baseline: also add baseline to --stores");
+        }
         for (Subject subject : subjects) {
             subject.findMissingProgram().ifPresent(program -> {
                 throw new ParameterException(
@@ -97,7 +108,7 @@ public final class ServingBenchmark implements Callable<Integer> {
             Path stores = directory.resolve("stores");
             try (ServingRun run =
                     new ServingRun(data, seconds, stop, spec.commandLine().getErr())) {
-                new ServingReport(data, run.run(subjects.stream().distinct().toList(), stores))
+                new ServingReport(data, run.run(subjects.stream().distinct().toList(), baseline, stores))
                         .print(spec.commandLine().getOut());
                 run.gatewayTargets()
                         .forEach(target -> Output.line(spec.commandLine().getOut(), "%s", target));

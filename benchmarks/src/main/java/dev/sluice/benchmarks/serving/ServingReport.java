@@ -56,6 +56,9 @@ record ServingReport(Entities data, Map<Subject, Figures> figures) {
         }
         targets.add(against(Subject.KVROCKS, Scenario.SMALL_CACHE, 50, 0.8));
         targets.add(ratio(Scenario.BESIDE_BATCHES, 99, "alone", find(Subject.SLUICE, Scenario.ALONE), 3));
+        for (Scenario scenario : List.of(Scenario.ONE, Scenario.HUNDRED, Scenario.THOUSAND, Scenario.SMALL_CACHE)) {
+            targets.add(against(Subject.BASELINE, scenario, 50, 1.1));
+        }
         return targets.stream().flatMap(Optional::stream).toList();
     }
 

@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 
 /** Measures all stores with one layout. The stores take turns of a fraction of a second, so a change of the machine's speed affects all. */
 final class ServingRun implements AutoCloseable {
@@ -54,12 +55,13 @@ final class ServingRun implements AutoCloseable {
         return (int) Math.max(1, Math.round(data.bytes() / 10.0 / (1 << 20)));
     }
 
-    Map<Subject, Figures> run(List<Subject> subjects, Path directory) throws IOException, StoppedException {
+    Map<Subject, Figures> run(List<Subject> subjects, @Nullable Path baseline, Path directory)
+            throws IOException, StoppedException {
         int fullCache = (int) Math.max(FULL_CACHE_MEBIBYTES_MIN, (FULL_CACHE_BYTES_PER_ENTITY * data.count()) >> 20);
         for (Subject subject : subjects) {
             Output.line(progress, "%s: loading %s", data.layout(), subject.title());
             Store store = subject.start(
-                    data, Files.createDirectories(directory.resolve(subject.toString())), fullCache, stop);
+                    data, Files.createDirectories(directory.resolve(subject.toString())), fullCache, baseline, stop);
             stores.put(subject, store);
             figures.put(subject, new Figures(store.load()));
             try (Reader reader = new Reader(store, data, 0)) {

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /** A meta server and one replica server, each in its own process, read through the Java client. */
 final class SluiceStore implements Store {
@@ -36,28 +37,40 @@ final class SluiceStore implements Store {
     private final StopSignal stop;
     private final OneboxLayout layout;
     private final OneboxProcesses servers;
+    private final @Nullable String otherClasses;
 
-    SluiceStore(Entities data, Path directory, int cacheMebibytes, StopSignal stop) throws IOException {
+    /** @param jars the directory with the jars of another build, or null for this build */
+    SluiceStore(Entities data, Path directory, int cacheMebibytes, @Nullable Path jars, StopSignal stop)
+            throws IOException {
         this.data = data;
         this.directory = directory;
         this.stop = stop;
         layout = OneboxLayout.onFreePorts(directory.resolve("cluster"), 1, 1).with(Map.of(CACHE, cacheMebibytes + "M"));
-        servers = OneboxProcesses.start(layout, Launcher.SERVER_OPTIONS);
+        otherClasses = jars == null ? null : jars.toAbsolutePath() + "/*";
+        servers = OneboxProcesses.idle(layout, Launcher.SERVER_OPTIONS);
+        if (otherClasses != null) {
+            servers.useClasses(otherClasses);
+        }
     }
 
     @Override
     public double load() throws IOException, StoppedException {
+        servers.startMetaServer(0);
+        servers.startReplicaServer(0);
         Path input = writeInput();
         try (SluiceClient client = newClient()) {
             Readiness.await(client, 1, TIMEOUT_MS, servers::requireAllRunning);
-            Optional<String> problem = Readiness.awaitNewestFormat(client, TIMEOUT_MS, servers::requireAllRunning);
+            Optional<String> problem = otherClasses != null
+                    ? Optional.empty()
+                    : Readiness.awaitNewestFormat(client, TIMEOUT_MS, servers::requireAllRunning);
             if (problem.isPresent()) {
                 throw new IOException(problem.get());
             }
             client.admin().createApp(Entities.APP, PARTITIONS, 1, Map.of(), true);
             client.admin().awaitHealthy(Entities.APP, TIMEOUT_MS);
         }
-        List<String> command = new ArrayList<>(Launcher.command());
+        List<String> command =
+                new ArrayList<>(otherClasses == null ? Launcher.command() : Launcher.command(otherClasses));
         command.addAll(List.of(
                 "load",
                 input.toString(),

@@ -9,10 +9,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** The stores that the benchmark can measure. */
 enum Subject {
     SLUICE("Sluice"),
+    /** Another build of Sluice. */
+    BASELINE("baseline"),
     VALKEY("Valkey", "valkey-server", "valkey-cli"),
     KVROCKS("Kvrocks", "kvrocks", "valkey-cli", "valkey-benchmark");
 
@@ -32,7 +35,7 @@ enum Subject {
 
     /** True if the server needs many requests after its start, until the JIT compiler has optimized it. */
     boolean runsOnJvm() {
-        return this == SLUICE;
+        return this == SLUICE || this == BASELINE;
     }
 
     /** Returns a program that the store needs and that is not on PATH. */
@@ -44,10 +47,11 @@ enum Subject {
                 .findFirst();
     }
 
-    Store start(Entities data, Path directory, int cacheMebibytes, StopSignal stop)
+    Store start(Entities data, Path directory, int cacheMebibytes, @Nullable Path baseline, StopSignal stop)
             throws IOException, StoppedException {
         return switch (this) {
-            case SLUICE -> new SluiceStore(data, directory, cacheMebibytes, stop);
+            case SLUICE -> new SluiceStore(data, directory, cacheMebibytes, null, stop);
+            case BASELINE -> new SluiceStore(data, directory, cacheMebibytes, baseline, stop);
             case VALKEY -> new ValkeyStore(data, directory, stop);
             case KVROCKS -> new KvrocksStore(data, directory, cacheMebibytes, stop);
         };

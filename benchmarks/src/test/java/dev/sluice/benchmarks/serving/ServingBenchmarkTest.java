@@ -25,7 +25,7 @@ final class ServingBenchmarkTest {
         StringWriter text = new StringWriter();
 
         try (ServingRun run = new ServingRun(data, 0.01, new StopSignal(), new PrintWriter(new StringWriter()))) {
-            Map<Subject, Figures> figures = run.run(subjects, directory);
+            Map<Subject, Figures> figures = run.run(subjects, null, directory);
             new ServingReport(data, figures).print(new PrintWriter(text));
             assertThat(figures.values()).hasSameSizeAs(subjects).allMatch(found -> found.storedBytes() > 0);
             assertThat(run.gatewayTargets()).hasSize(subjects.contains(Subject.KVROCKS) ? 1 : 0);
@@ -33,6 +33,6 @@ final class ServingBenchmarkTest {
 
         assertThat(Scenario.values())
                 .allSatisfy(scenario -> assertThat(text.toString()).containsPattern(scenario + " +Sluice"));
-        assertThat(text.toString()).contains("p99 ÷ alone is");
+        assertThat(text.toString()).contains("p99 ÷ alone is", "p50 ÷ baseline is");
     }
 }
