@@ -16,6 +16,9 @@ public final class TableWriter {
     /** Approximate per-row overhead beyond the key and value. */
     private static final int BYTES_AROUND_ROW = 16;
 
+    /** More entities barely improve the compression, but an uncached read must decompress them all. */
+    private static final int ENTITIES_PER_BLOCK = 32;
+
     private final BlockOutput out;
     private final Codec codec;
     private final int blockBytes;
@@ -26,6 +29,7 @@ public final class TableWriter {
     private final @Nullable BlockPipeline pipeline;
     private long rows;
     private long blocks;
+    private int entitiesInBlock;
     private long keyBytes;
     private long valueBytes;
     private boolean deletesEntities;
@@ -67,6 +71,7 @@ public final class TableWriter {
         filter.add(lastKey.cut(0).put(keyArray, key, keyLength));
         firstExpiry = Math.min(firstExpiry, TableMetadata.expiryOf(valueArray, value, valueLength));
         rows++;
+        entitiesInBlock += startsEntity ? 1 : 0;
         keyBytes += keyLength + Long.BYTES;
         valueBytes += valueLength;
         deletesEntities |= Tombstone.isOfEntity(valueArray, value, valueLength);
@@ -147,7 +152,8 @@ public final class TableWriter {
     private boolean isFullFor(long rowBytes, boolean startsEntity) {
         int length = block.length();
         int limit = startsEntity ? blockBytes : blockBytes + blockBytes / 2;
-        return length + rowBytes + BYTES_AROUND_ROW > limit && length > blockBytes / 2;
+        boolean hasManyEntities = startsEntity && entitiesInBlock >= ENTITIES_PER_BLOCK;
+        return (hasManyEntities || length + rowBytes + BYTES_AROUND_ROW > limit) && length > blockBytes / 2;
     }
 
     private void endBlock(byte[] keyInIndex) throws IOException {
@@ -158,6 +164,7 @@ public final class TableWriter {
         }
         block.clear();
         blocks++;
+        entitiesInBlock = 0;
     }
 
     private static byte[] footer(byte[] namesPlace, byte[] indexPlace) {

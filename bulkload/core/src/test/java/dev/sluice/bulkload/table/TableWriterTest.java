@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 
+import dev.sluice.common.data.StoredKey;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -32,6 +33,7 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Statistics;
+import org.rocksdb.TableProperties;
 import org.rocksdb.TickerType;
 
 /** Uses RocksDB as the reference to validate the written files. */
@@ -124,6 +126,20 @@ class TableWriterTest {
         assertThatThrownBy(() -> writer.add(HexFormat.of().parseHex(second), new byte[0]))
                 .isInstanceOf(IOException.class)
                 .hasMessageStartingWith("row 2: expected a key greater");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 4096", "10, 8192"})
+    void smallEntitiesGetSmallBlocks(int fields, long expectedBlockBytes) throws Exception {
+        NavigableMap<byte[], byte[]> rows = Tables.noRows();
+        for (int i = 0; i < 10_000; i++) {
+            rows.put(StoredKey.of(key(i / fields), new byte[] {(byte) (i % fields)}), new byte[50]);
+        }
+        ingest(rows, Codec.NONE, 8192);
+
+        TableProperties file = db.getPropertiesOfAllTables().values().iterator().next();
+        assertThat(file.getDataSize() / file.getNumDataBlocks())
+                .isBetween(expectedBlockBytes - 100, expectedBlockBytes + 700);
     }
 
     private Path ingest(Map<byte[], byte[]> rows, Codec codec, int blockBytes) throws Exception {
