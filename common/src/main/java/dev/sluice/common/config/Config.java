@@ -2,22 +2,32 @@ package dev.sluice.common.config;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import org.apache.commons.configuration2.CompositeConfiguration;
+import org.apache.commons.configuration2.MapConfiguration;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The values of all options of one program. Thread-safe. */
+/** The options of one program: runtime changes over {@code -D} overrides, over the file, over the defaults. Thread-safe. */
 public final class Config {
     private static final Logger LOG = LoggerFactory.getLogger(Config.class);
 
     private final ConfigSchema schema;
-    /** Keyed by {@code [section] name}. Options that are absent have their default. */
+    /** Every layer holds parsed values, keyed by {@code [section] name}. */
+    private final CompositeConfiguration layers = new CompositeConfiguration();
+
+    private final Map<String, Object> changed = addLayer();
+    private final Map<String, Object> overridden = addLayer();
+    private final Map<String, Object> fromFile = addLayer();
+
+    /** What the layers resolve to. Servers read options for every request, and a lookup here needs no lock. */
     private final Map<String, Object> values = new ConcurrentHashMap<>();
 
     private final Map<String, List<Consumer<Object>>> listeners = new ConcurrentHashMap<>();
@@ -68,7 +78,7 @@ public final class Config {
         }
         option.check(value);
         Object old = get(option);
-        values.put(option.toString(), value);
+        store(changed, option, value);
         LOG.info("{}: {} -> {}", option, old, option.print(value));
         for (Consumer<Object> listener : listeners.getOrDefault(option.toString(), List.of())) {
             listener.accept(value);
@@ -123,7 +133,7 @@ public final class Config {
             if (option.isEmpty()) {
                 problems.add("'" + key + "' is not a known option: expected section.name");
             } else {
-                config.put(option.get(), text).ifPresent(problems::add);
+                config.put(config.overridden, option.get(), text).ifPresent(problems::add);
             }
         });
         if (!problems.isEmpty()) {
@@ -139,7 +149,7 @@ public final class Config {
             return Optional.of(UnknownOptionMessage.option(schema, line.section(), line.name()));
         }
         Option<?> option = actual(declared.get(), line.section());
-        if (values.containsKey(option.toString())) {
+        if (fromFile.containsKey(option.toString())) {
             return Optional.of(option + " is set twice");
         }
         if (line.value().isCut() && option.valueType() == ValueType.TEXT) {
@@ -150,16 +160,31 @@ public final class Config {
                     line.number(),
                     option);
         }
-        return put(option, line.value().text());
+        return put(fromFile, option, line.value().text());
     }
 
-    private <T> Optional<String> put(Option<T> option, String text) {
+    private <T> Optional<String> put(Map<String, Object> layer, Option<T> option, String text) {
         try {
-            values.put(option.toString(), option.parse(text));
+            store(layer, option, option.parse(text));
             return Optional.empty();
         } catch (ConfigException e) {
             return Optional.of(String.valueOf(e.getMessage()));
         }
+    }
+
+    /** Adds a layer below the existing ones. Writes go to its map, because {@code setProperty} would flatten lists and paths. */
+    private Map<String, Object> addLayer() {
+        MapConfiguration layer = new MapConfiguration(new HashMap<>());
+        layer.setTrimmingDisabled(true);
+        layers.addConfiguration(layer);
+        return layer.getMap();
+    }
+
+    private synchronized <T> void store(Map<String, Object> layer, Option<T> option, T value) {
+        String key = option.toString();
+        layer.put(key, value);
+        // Unlike the typed getters, getProperty does not expand ${...}.
+        values.put(key, layers.getProperty(key));
     }
 
     private void require(Option<?> option) {

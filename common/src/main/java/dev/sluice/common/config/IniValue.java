@@ -3,6 +3,8 @@ package dev.sluice.common.config;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntUnaryOperator;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -15,12 +17,75 @@ import java.util.stream.Stream;
 record IniValue(String text, boolean isCut) {
     private static final Pattern QUOTED_ELEMENT = Pattern.compile(",\\s*\"[^\"]*\"\\s*(,|$)");
 
-    /** @throws IllegalArgumentException if the value is ambiguous; the message includes the name */
-    static IniValue read(String name, String raw) {
-        return isQuote(raw, 0) ? quoted(name, raw) : plain(name, raw);
+    private static final Pattern QUOTED = Pattern.compile("(?s)([\"'])(?:\\\\.|(?!\\1)[^\\\\])*+\\1");
+
+    /** In plain text, the library would cut a quoted part at a comment mark, and take a {@code =} before a quote for the separator. */
+    private static final Pattern MISREAD_IN_PLAIN =
+            Pattern.compile("\"[^\"]*\"|[\"'\\\\]|[\\p{Cntrl}&&\\P{javaWhitespace}]");
+
+    /** Masked ASCII characters become unpaired surrogates, which no valid file contains. */
+    private static final int MASK = Character.MIN_LOW_SURROGATE;
+
+    /**
+     * Prepares a value for the library, which ignores everything after a closing quote. Returns each element of a quoted list separately.
+     *
+     * @throws IllegalArgumentException if the value is ambiguous; the message includes the name
+     */
+    static List<String> guard(String name, String written) {
+        if (!isQuoted(written)) {
+            String masked = MISREAD_IN_PLAIN.matcher(written).replaceAll(part -> mask(part.group()));
+            return List.of(masked.replaceAll("\n(?=[#;])", " ").replace("\n", mask("\n")));
+        }
+        List<String> elements = new ArrayList<>();
+        String rest = written;
+        while (true) {
+            Matcher element = QUOTED.matcher(rest);
+            if (!element.lookingAt()) {
+                throw new IllegalArgumentException(
+                        name + ": the value has an opening " + rest.charAt(0) + " but no closing quote");
+            }
+            elements.add(element.group().replace("\n", mask("\n")));
+            String after = rest.substring(element.end()).strip();
+            if (after.isEmpty() || after.startsWith("#") || after.startsWith(";")) {
+                return elements;
+            }
+            rest = after.substring(1).strip();
+            if (!after.startsWith(",") || !isQuoted(rest)) {
+                throw new IllegalArgumentException(name + " = " + element.group()
+                        + " …: unexpected text after the closing quote; quote the entire value and escape"
+                        + " inner quotes with \\, or use no quotes");
+            }
+        }
     }
 
-    /** Formats text so that {@link #read} parses it back, quoting it only if necessary. */
+    /** Combines the elements that the library has parsed. Throws like {@link #guard}. */
+    static IniValue of(String name, String written, List<String> elements) {
+        if (elements.size() > 1 && elements.stream().anyMatch(each -> each.contains(","))) {
+            throw new IllegalArgumentException(
+                    name + ": a quoted list element contains a comma, which would split it into two elements");
+        }
+        String text = unmask(String.join(",", elements));
+        if (isQuoted(written)) {
+            return new IniValue(text, false);
+        }
+        text = text.strip();
+        if (QUOTED_ELEMENT.matcher(text).find()) {
+            throw new IllegalArgumentException(
+                    name + " = " + text + ": only some list elements are quoted; quote all of them or none");
+        }
+        return new IniValue(text, !text.equals(written));
+    }
+
+    /** Hides the characters from the library's syntax. */
+    static String mask(String text) {
+        return map(text, c -> c < 128 ? MASK + c : c);
+    }
+
+    static String unmask(String text) {
+        return map(text, c -> c >= MASK && c < MASK + 128 ? c - MASK : c);
+    }
+
+    /** Formats text so that {@link IniFile} parses it back, quoting it only if necessary. */
     static String write(String text) {
         return tryWrite(text)
                 .orElseThrow(
@@ -45,89 +110,18 @@ record IniValue(String text, boolean isCut) {
             return false;
         }
         try {
-            return read("", written).equals(new IniValue(text, false));
-        } catch (IllegalArgumentException e) {
+            return IniFile.parse("", "name = " + written).get(0).value().equals(new IniValue(text, false));
+        } catch (ConfigException e) {
             return false;
         }
     }
 
-    private static IniValue plain(String name, String raw) {
-        int end = endOfPlain(raw);
-        String text = raw.substring(0, end).strip();
-        if (QUOTED_ELEMENT.matcher(text).find()) {
-            throw new IllegalArgumentException(
-                    name + " = " + text + ": only some list elements are quoted; quote all of them or none");
-        }
-        return new IniValue(text, end < raw.length());
+    private static boolean isQuoted(String text) {
+        return text.startsWith("\"") || text.startsWith("'");
     }
 
-    /** Returns the index at which a comment starts, or the length of the text. */
-    private static int endOfPlain(String raw) {
-        int at = 0;
-        while (at < raw.length() && !startsComment(raw, at)) {
-            // Skip over quoted text.
-            int closing = raw.charAt(at) == '"' ? raw.indexOf('"', at + 1) : -1;
-            at = closing < 0 ? at + 1 : closing + 1;
-        }
-        return at;
-    }
-
-    private static boolean startsComment(String raw, int at) {
-        return at > 0 && IniFile.isCommentMark(raw.charAt(at)) && Character.isWhitespace(raw.charAt(at - 1));
-    }
-
-    private static IniValue quoted(String name, String raw) {
-        List<String> elements = new ArrayList<>();
-        int at = 0;
-        while (true) {
-            StringBuilder element = new StringBuilder();
-            int behind = skipBlanks(raw, readQuoted(name, raw, at, element));
-            elements.add(element.toString());
-            if (behind == raw.length() || IniFile.isCommentMark(raw.charAt(behind))) {
-                break;
-            }
-            at = skipBlanks(raw, behind + 1);
-            if (raw.charAt(behind) != ',' || !isQuote(raw, at)) {
-                throw new IllegalArgumentException(name + " = \"" + element
-                        + "\" …: unexpected text after the closing quote; quote the entire value and escape"
-                        + " inner quotes with \\, or use no quotes");
-            }
-        }
-        if (elements.size() > 1 && elements.stream().anyMatch(each -> each.contains(","))) {
-            throw new IllegalArgumentException(
-                    name + ": a quoted list element contains a comma, which would split it into two elements");
-        }
-        return new IniValue(String.join(",", elements), false);
-    }
-
-    /** Appends the quoted string that starts at {@code opening}, and returns the index after its closing quote. */
-    private static int readQuoted(String name, String raw, int opening, StringBuilder text) {
-        char quote = raw.charAt(opening);
-        int i = opening + 1;
-        while (i < raw.length() && raw.charAt(i) != quote) {
-            boolean isPair = raw.charAt(i) == '\\' && i + 1 < raw.length();
-            if (isPair && raw.charAt(i + 1) == quote) {
-                text.append(quote);
-            } else {
-                text.append(raw, i, isPair ? i + 2 : i + 1);
-            }
-            i += isPair ? 2 : 1;
-        }
-        if (i >= raw.length()) {
-            throw new IllegalArgumentException(name + ": the value has an opening " + quote + " but no closing quote");
-        }
-        return i + 1;
-    }
-
-    private static boolean isQuote(String raw, int at) {
-        return at < raw.length() && (raw.charAt(at) == '"' || raw.charAt(at) == '\'');
-    }
-
-    private static int skipBlanks(String raw, int from) {
-        int at = from;
-        while (at < raw.length() && Character.isWhitespace(raw.charAt(at))) {
-            at++;
-        }
-        return at;
+    private static String map(String text, IntUnaryOperator change) {
+        int[] codePoints = text.codePoints().map(change).toArray();
+        return new String(codePoints, 0, codePoints.length);
     }
 }

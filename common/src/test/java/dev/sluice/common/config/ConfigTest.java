@@ -168,7 +168,11 @@ class ConfigTest {
 
     @Property
     void writtenValuesRoundTrip(@ForAll("values") String text) {
-        assertThat(IniValue.read("args", IniValue.write(text)).text()).isEqualTo(text);
+        assertThat(IniFile.parse("", "args = " + IniValue.write(text))
+                        .get(0)
+                        .value()
+                        .text())
+                .isEqualTo(text);
     }
 
     @Provide
@@ -327,6 +331,27 @@ class ConfigTest {
     @Property
     boolean bytesAreReadAsTheyArePrinted(@ForAll @LongRange(min = 0, max = 1L << 40) long bytes) {
         return CACHE.parse(CACHE.print(bytes)) == bytes;
+    }
+
+    @Test
+    void aRuntimeChangeWinsOverAnOverrideAndTheFile() throws IOException {
+        Path file = Files.writeString(directory.resolve("test.ini"), "[replication]\nslots = 1\n");
+        Config config = Config.load(file, SCHEMA, Map.of("replication.slots", "2"));
+        assertThat(config.get(SLOTS)).isEqualTo(2);
+
+        config.set(SLOTS, 3);
+        assertThat(config.get(SLOTS)).isEqualTo(3);
+    }
+
+    @Test
+    void guardsAgainstTheMisreadsOfTheLibrary() {
+        String text =
+                "[ s ] ; note\na = root=\"/x ;y\" b='c'\n[t]\nb : \"one \\\n two\"\n[s]\nc = 'x', \"y\"\nd = x \\ ; note\ne\n";
+
+        assertThat(IniFile.parse("", text))
+                .map(entry -> entry.number() + " " + entry.section() + "." + entry.name() + " "
+                        + entry.value().text())
+                .containsExactly("2 s.a root=\"/x ;y\" b='c'", "4 t.b one\ntwo", "7 s.c x,y", "8 s.d x \\", "9 s.e ");
     }
 
     private Config load(String text) throws IOException {
