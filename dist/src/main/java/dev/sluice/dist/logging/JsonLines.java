@@ -4,6 +4,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.encoder.EncoderBase;
 import dev.sluice.common.command.JsonText;
+import dev.sluice.common.text.Secrets;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -24,7 +25,7 @@ final class JsonLines extends EncoderBase<ILoggingEvent> {
 
     @Override
     public byte[] encode(ILoggingEvent event) {
-        String message = String.valueOf(event.getFormattedMessage());
+        String message = Secrets.redact(String.valueOf(event.getFormattedMessage()));
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("time", Instant.ofEpochMilli(event.getTimeStamp()).toString());
         fields.put("level", event.getLevel().toString());
@@ -36,7 +37,7 @@ final class JsonLines extends EncoderBase<ILoggingEvent> {
             fields.put("load", Long.parseLong(load.group(1)));
         }
         if (event.getThrowableProxy() != null) {
-            fields.put("error", ThrowableProxyUtil.asString(event.getThrowableProxy()));
+            fields.put("error", Secrets.redact(ThrowableProxyUtil.asString(event.getThrowableProxy())));
         }
         return (JsonText.compact(fields) + "\n").getBytes(StandardCharsets.UTF_8);
     }

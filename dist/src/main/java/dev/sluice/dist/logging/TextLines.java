@@ -9,6 +9,7 @@ import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.classic.spi.StackTraceElementProxy;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.encoder.EncoderBase;
+import dev.sluice.common.text.Secrets;
 import dev.sluice.common.time.LocalTimeZone;
 import java.nio.charset.StandardCharsets;
 import java.time.format.DateTimeFormatter;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes each log event as one line of text, followed by any stack trace. Control characters are escaped, so names and values cannot
- * forge a line.
+ * forge a line. Credentials are redacted.
  */
 public final class TextLines extends EncoderBase<ILoggingEvent> {
     private static final byte[] NOTHING = {};
@@ -43,7 +44,7 @@ public final class TextLines extends EncoderBase<ILoggingEvent> {
                 + escape(event.getThreadName()) + "] " + Formats.LOGGER.abbreviate(event.getLoggerName()) + ": "
                 + escape(event.getFormattedMessage()) + "\n"
                 + (failure == null ? "" : ThrowableProxyUtil.asString(new Escaped(failure)));
-        return text.getBytes(StandardCharsets.UTF_8);
+        return Secrets.redact(text).getBytes(StandardCharsets.UTF_8);
     }
 
     @Override

@@ -3,8 +3,11 @@ package dev.sluice.dist.logging;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.spi.LoggingEvent;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -60,6 +63,23 @@ class LoggingTest {
                 .matches(
                         "\\d{4}-\\d\\d-\\d\\d \\d\\d:\\d\\d:\\d\\d\\.\\d{3} WARN  \\[main] d\\.s\\.d\\.l\\.LoggingTest\\$Tool:"
                                 + " a warning\n");
+    }
+
+    @Test
+    void noFormatWritesTheCredentialsOfAUri() {
+        String uri = "s3://id:hid/den@bucket/users";
+        LoggingEvent event = new LoggingEvent(
+                "",
+                new LoggerContext().getLogger("any"),
+                Level.WARN,
+                "refused {}",
+                new IllegalStateException(new IllegalArgumentException(uri)),
+                new Object[] {uri});
+
+        assertThat(List.of(new TextLines(), new JsonLines()))
+                .allSatisfy(format -> assertThat(new String(format.encode(event), UTF_8))
+                        .contains("refused s3://***@bucket/users")
+                        .doesNotContain("hid/den"));
     }
 
     private LoggerContext configured(Logging logging) {

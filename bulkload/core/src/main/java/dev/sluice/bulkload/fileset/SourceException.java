@@ -1,6 +1,7 @@
 package dev.sluice.bulkload.fileset;
 
 import dev.sluice.common.ErrorCode;
+import dev.sluice.common.text.Secrets;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +19,7 @@ public final class SourceException extends Exception {
     }
 
     public SourceException(String file, String reason, ErrorCode code, Remedy remedy, @Nullable Throwable cause) {
-        super(file + ": " + reason, cause);
+        super(Secrets.redact(file + ": " + reason), cause);
         this.file = file;
         this.reason = reason;
         this.code = code;

@@ -4,6 +4,7 @@ import dev.sluice.bulkload.fileset.Remedy;
 import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.config.ConfigException;
+import dev.sluice.common.text.Secrets;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -166,6 +167,14 @@ public final class BlockStores implements AutoCloseable {
      * prefix wins. Fails with ERR_INVALID_PARAMETERS if no configured store matches.
      */
     public Place find(String place) throws SourceException {
+        if (Secrets.areIn(place)) {
+            throw new SourceException(
+                    Secrets.redact(place),
+                    "a location must not contain credentials or a query: set credentials_file in the servers'"
+                            + " [block_service.<name>] section",
+                    ErrorCode.ERR_INVALID_PARAMETERS,
+                    Remedy.FIX_THE_SOURCE);
+        }
         String wanted = place.replaceFirst("^file:(//)?", "").replaceFirst("(?<=.)/+$", "");
         String scheme = wanted.contains("://") ? wanted.substring(0, wanted.indexOf("://")) : "file";
         Place nearest = null;
