@@ -6,16 +6,25 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The TLS metrics of every server. */
 public final class TlsMetrics {
     public static final String EXPIRY = "tls_certificate_expiry_seconds";
+    public static final String CLIENT_EXPIRY = "tls_client_certificate_expiry_seconds";
 
     private TlsMetrics() {}
 
     public static void register(Metrics metrics, ServerTlsMode mode) {
         register(metrics, Stream.ofNullable(mode.tls()).toList());
+        metrics.gauges(
+                CLIENT_EXPIRY,
+                "Seconds until the certificate of a `user` expires: on an open connection, or the latest within 25 hours.",
+                () -> Stream.ofNullable(mode.tls())
+                        .flatMap(tls -> tls.clients().expiries(Instant.now()).entrySet().stream())
+                        .collect(Collectors.toMap(
+                                each -> Map.of("user", each.getKey()), each -> secondsUntil(each.getValue()))));
     }
 
     /** Registers the metrics of a process with several certificates: the earliest expiry, and the sum of the failures. */

@@ -15,15 +15,20 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +45,9 @@ public final class Tls {
     private static final Logger LOG = LoggerFactory.getLogger(Tls.class);
     private static final long LOOK_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    /** The same as the lead time of the alerts. */
+    private static final Duration WARN_BEFORE_EXPIRY = Duration.ofDays(14);
+
     /** Runs the CPU-heavy part of handshakes, so that a burst of reconnects after a restart does not block the network threads. */
     public static final Executor HANDSHAKES = Executors.newFixedThreadPool(2, work -> {
         Thread thread = new Thread(work, "tls-handshake");
@@ -53,6 +61,7 @@ public final class Tls {
     private final HostNames names;
     private final ServerVerifier verifier;
     private final HandshakeFailures failures = new HandshakeFailures();
+    private final ClientCertificates clients = new ClientCertificates();
     private final AtomicLong lookedNanos = new AtomicLong(System.nanoTime());
     private volatile Loaded loaded;
     /** Identifies the last failed reload, so that it is logged only once. */
@@ -96,7 +105,9 @@ public final class Tls {
                 .map(HostPort::host)
                 .filter(HostNames::isName)
                 .toList();
-        return new Tls(settings, null, configured, names);
+        Tls tls = new Tls(settings, null, configured, names);
+        tls.warnings().forEach(LOG::warn);
+        return tls;
     }
 
     /** Loads the files of a server. Throws a {@link ConfigException} also if its peers would reject the certificate. */
@@ -125,12 +136,42 @@ public final class Tls {
     /** Creates the engine for an outbound connection to the given address. Its tasks must run on {@link #connectingThreads}. */
     public SSLEngine connecting(String host, int port) {
         String name = settings.serverName().isEmpty() ? host : settings.serverName();
+        if (Instant.now().isAfter(loaded.validUntil())) {
+            readIfChanged(); // a client that stayed connected has had no reason to look for a renewed certificate
+        }
         return current().connecting().newEngine(ByteBufAllocator.DEFAULT, name, port);
     }
 
     /** Verifying a server may wait for a name server, which must not delay inbound handshakes. */
     public Executor connectingThreads() {
         return verifier.usesDns() ? HostNames.THREADS : HANDSHAKES;
+    }
+
+    /** Returns the certificate that the peer of a completed handshake presented, if any. */
+    public Optional<ClientCertificates.Presented> peerCertificate(SSLSession session) {
+        List<X509Certificate> chain;
+        try {
+            chain = Stream.of(session.getPeerCertificates())
+                    .map(X509Certificate.class::cast)
+                    .toList();
+        } catch (SSLPeerUnverifiedException e) {
+            return Optional.empty();
+        }
+        // A chain may include an expired issuer that the verification did not need.
+        Instant validUntil = chain.stream()
+                .map(Certificates::validUntil)
+                .filter(Instant.now()::isBefore)
+                .reduce(Certificates.validUntil(chain.get(0)), (a, b) -> a.isBefore(b) ? a : b);
+        return Optional.of(new ClientCertificates.Presented(PeerName.of(chain.get(0)), validUntil));
+    }
+
+    /** Whether this common name is that of this server, or is listed as a server's. */
+    public boolean isServer(String user) {
+        return user.equals(ownName()) || (use != null && use.serverUsers().contains(user));
+    }
+
+    public ClientCertificates clients() {
+        return clients;
     }
 
     public HandshakeFailures failures() {
@@ -142,7 +183,7 @@ public final class Tls {
         return current().validUntil();
     }
 
-    /** The problems of a server's certificate that do not prevent its use. */
+    /** The problems of this process's certificate that do not prevent its use. */
     public List<String> warnings() {
         return loaded.warnings();
     }
@@ -198,6 +239,10 @@ public final class Tls {
                 check.requireUsableByListener(Instant.now());
             } else if (use == null) {
                 check.requireUsableByClient(Instant.now());
+                if (check.validUntil().isBefore(Instant.now().plus(WARN_BEFORE_EXPIRY))) {
+                    warnings = List.of(identity.certificate() + ": the certificate or its CA expires at "
+                            + check.validUntil() + ", when servers close its connections: renew it");
+                }
             } else {
                 warnings = check.requireUsableByServer(use, trust, names, Instant.now());
                 if (previous != null) {

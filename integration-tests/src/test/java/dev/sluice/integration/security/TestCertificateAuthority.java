@@ -6,6 +6,7 @@ import io.netty.pkitesting.X509Bundle;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 
 /** A certificate authority for tests that writes its certificates and keys to files. */
 final class TestCertificateAuthority {
@@ -30,6 +31,10 @@ final class TestCertificateAuthority {
     /** Issues a certificate and key for the name, replacing earlier ones. It is also valid for a server on the loopback address. */
     TlsSettings issue(String name) throws Exception {
         return issue(name, "CN=" + name + ",O=Sluice", "127.0.0.1");
+    }
+
+    TlsSettings issueUntil(String name, Instant expiry) throws Exception {
+        return write(name, new CertificateBuilder().subject("CN=" + name).notAfter(expiry));
     }
 
     /** Issues a certificate for the given subject and IP address. */

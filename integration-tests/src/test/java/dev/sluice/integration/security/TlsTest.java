@@ -33,7 +33,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
@@ -173,6 +177,30 @@ class TlsTest {
                 .hasMessageNotContaining("c2VjcmV0");
     }
 
+    @Test
+    void aConnectionEndsWithItsCertificateAndARenewalTakesOver() throws Exception {
+        start(true, true);
+        sendCommand("loads the classes of a handshake", serversOwn);
+        Instant expiry = Instant.now().plusSeconds(8).truncatedTo(ChronoUnit.SECONDS);
+        Tls ann = new Tls(authority.issueUntil("ann", expiry));
+        try (NettyRpcClient client = new NettyRpcClient(io, null, RpcLimits.DEFAULT, ann)) {
+            assertThat(send(client, "before")).isEqualTo("before");
+            assertThat(ann.warnings()).singleElement().asString().contains("ann.pem", "expires at " + expiry);
+            assertThat(tls.clients().expiries(Instant.now())).isEqualTo(Map.of("ann", expiry));
+
+            await().atMost(Duration.ofSeconds(40)).until(() -> tls.failures().count() > 0);
+            // The client reconnects, and resumes its TLS session.
+            for (int attempt = 0; attempt < 3; attempt++) {
+                assertThatThrownBy(() -> send(client, "after"))
+                        .hasMessageContaining(server.address().toString());
+            }
+
+            authority.issueUntil("ann", expiry.plus(Duration.ofDays(30)));
+            assertThat(send(client, "renewed")).isEqualTo("renewed");
+            assertThat(ann.validUntil()).isAfter(expiry);
+        }
+    }
+
     private void start(boolean required, boolean certificateRequired) {
         tls = new Tls(serversOwn);
         HttpRoutes routes = new HttpRoutes().get("/page", "a page", query -> RouteResponse.text("a page"));
@@ -202,11 +230,15 @@ class TlsTest {
     private String sendCommand(String text, TlsSettings settings) throws Exception {
         try (NettyRpcClient client =
                 new NettyRpcClient(io, null, RpcLimits.DEFAULT, settings == null ? null : new Tls(settings))) {
-            Command command = new Command(text, List.of());
-            return client.call(server.address(), AdminRpcs.REMOTE_COMMAND, RequestHeader.toServer(20_000), command)
-                    .get()
-                    .text();
+            return send(client, text);
         }
+    }
+
+    private String send(NettyRpcClient client, String text) throws Exception {
+        Command command = new Command(text, List.of());
+        return client.call(server.address(), AdminRpcs.REMOTE_COMMAND, RequestHeader.toServer(20_000), command)
+                .get()
+                .text();
     }
 
     private String page(String scheme) throws Exception {

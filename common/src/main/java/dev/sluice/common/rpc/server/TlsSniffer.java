@@ -57,6 +57,7 @@ final class TlsSniffer extends ByteToMessageDecoder {
                     tls.failures().addIncoming(remote, local, HandshakeFailures.describe(done.cause()));
                 }
             });
+            ctx.pipeline().addAfter(ctx.name(), "certificate-expiry", new CertificateExpiryGuard(tls));
             ctx.pipeline().replace(this, "tls", decrypting);
         } else if (port.required()) {
             in.skipBytes(in.readableBytes());
