@@ -18,6 +18,7 @@
     <module>s3</module>
     <module>hdfs</module>
     <module>parquet</module>
+    <module>lake</module>
     <module>spark</module>
     <module>spark4</module>
   </modules>

@@ -1,0 +1,79 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>dev.sluice</groupId>
+    <artifactId>bulkload</artifactId>
+    <version>0.5.0</version>
+  </parent>
+  <artifactId>bulkload-lake</artifactId>
+  <name>Sluice: lake tables</name>
+  <description>The plugin that lists the files and deleted rows of Delta Lake and Iceberg tables.</description>
+
+  <properties>
+    <!-- DeltaTable uses internal classes of this version. -->
+    <delta.version>4.4.1</delta.version>
+    <iceberg.version>1.12.0</iceberg.version>
+  </properties>
+
+  <dependencyManagement>
+    <dependencies>
+      <!-- Plugins share a class path, so these have the versions of the HDFS and Parquet plugins. -->
+      <dependency><groupId>org.apache.hadoop</groupId><artifactId>hadoop-client-runtime</artifactId><version>${hadoop.version}</version></dependency>
+      <dependency><groupId>org.apache.parquet</groupId><artifactId>parquet-hadoop</artifactId><version>1.18.2</version></dependency>
+    </dependencies>
+  </dependencyManagement>
+
+  <dependencies>
+    <!-- Provided by the process that loads this plugin. -->
+    <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-core</artifactId><scope>provided</scope></dependency>
+    <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-formats</artifactId><scope>provided</scope></dependency>
+    <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-annotations</artifactId><scope>provided</scope></dependency>
+    <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-core</artifactId><scope>provided</scope></dependency>
+    <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId><scope>provided</scope></dependency>
+    <dependency><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId><scope>provided</scope></dependency>
+    <dependency><groupId>org.apache.commons</groupId><artifactId>commons-compress</artifactId><scope>provided</scope></dependency>
+    <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><scope>provided</scope></dependency>
+
+    <dependency><groupId>org.apache.iceberg</groupId><artifactId>iceberg-core</artifactId><version>${iceberg.version}</version></dependency>
+    <dependency><groupId>org.roaringbitmap</groupId><artifactId>RoaringBitmap</artifactId><version>1.6.23</version></dependency>
+    <dependency><groupId>org.apache.hadoop</groupId><artifactId>hadoop-client-api</artifactId><version>${hadoop.version}</version></dependency>
+    <dependency>
+      <groupId>io.delta</groupId><artifactId>delta-kernel-defaults</artifactId><version>${delta.version}</version>
+      <exclusions>
+        <!-- Only catalog-managed tables need it. -->
+        <exclusion><groupId>io.unitycatalog</groupId><artifactId>*</artifactId></exclusion>
+        <exclusion><groupId>javax.annotation</groupId><artifactId>*</artifactId></exclusion>
+        <!-- Iceberg and Hadoop bring other versions. -->
+        <exclusion><groupId>org.roaringbitmap</groupId><artifactId>*</artifactId></exclusion>
+        <exclusion><groupId>org.xerial.snappy</groupId><artifactId>*</artifactId></exclusion>
+      </exclusions>
+    </dependency>
+
+    <dependency><groupId>dev.sluice</groupId><artifactId>dist</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-s3</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-parquet</artifactId><version>${project.version}</version><scope>test</scope></dependency>
+    <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-core</artifactId><classifier>testing</classifier><scope>test</scope></dependency>
+    <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-formats</artifactId><classifier>testing</classifier><scope>test</scope></dependency>
+    <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>
+  </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <!-- This module has no block store, but its tests start the S3 server. -->
+        <groupId>org.codehaus.mojo</groupId><artifactId>build-helper-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>contracts</id>
+            <configuration><sources><source>${project.basedir}/../s3/src/server/java</source></sources></configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin><artifactId>maven-dependency-plugin</artifactId></plugin>
+      <plugin><artifactId>maven-antrun-plugin</artifactId></plugin>
+    </plugins>
+  </build>
+</project>
