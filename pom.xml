@@ -371,15 +371,14 @@
         <enforcer.skip>true</enforcer.skip>
         <spotless.check.skip>true</spotless.check.skip>
         <maven.test.skip>${quick.unselected}</maven.test.skip>
-        <surefire.includesFile>${project.build.directory}/tests.txt</surefire.includesFile>
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
       </properties>
       <build><directory>${project.basedir}/target/quick</directory></build>
     </profile>
     <profile>
-      <!-- The profile `quick` compiles and runs the tests of only those modules for which bin/test.sh wrote a list. -->
+      <!-- The profile `quick` compiles and runs the tests of only those modules that bin/test.sh has marked. -->
       <id>quick-selected</id>
-      <activation><file><exists>${basedir}/target/quick/tests.txt</exists></file></activation>
+      <activation><file><exists>${basedir}/target/quick/selected</exists></file></activation>
       <properties><quick.unselected>false</quick.unselected></properties>
     </profile>
   </profiles>

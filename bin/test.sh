@@ -181,27 +181,19 @@ compiling_jvm='-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UsePa
 # Without the second option, two modules that download the same artifact share a partial file.
 parallel_modules=(-T1C -Daether.connector.resumeDownloads=false)
 
-# Writes target/quick/tests.txt for one module, or for all. The profile `quick` runs the tests that these files list.
-list_quick_tests() (
-  cd "$home" || exit
-  rm -f {*,bulkload/*}/target/quick/tests.txt
-  find -- */ -name target -prune -o -path '*/src/*/java/*.java' -print | LC_ALL=C awk -f bin/quick-tests.awk | while read -r path; do
-    directory=${path%%/src/*}
-    [[ -z $1 || $directory/ == "$1"/* ]] || continue
-    [ -d "$directory/target/quick" ] || mkdir -p "$directory/target/quick"
-    echo "${path#*/src/test/java/}" >>"$directory/target/quick/tests.txt"
-  done
-)
-
+# Runs the untagged tests of one module, or of all. The profile `quick` compiles only the tests of the modules that are marked here.
 run_quick_tests() {
-  local list modules=''
-  list_quick_tests "$1"
-  for list in "$home"/{*,bulkload/*}/target/quick/tests.txt; do
-    list=${list#"$home"/}
-    [ ! -f "$home/$list" ] || modules+=,${list%/target/*}
+  local tests directory modules=''
+  for tests in "$home"/{*,bulkload/*}/src/test/java; do
+    directory=${tests%/src/test/java}
+    rm -f "$directory/target/quick/selected"
+    [[ -d $tests && $directory/ == "$home/${1:+$1/}"* ]] || continue
+    mkdir -p "$directory/target/quick"
+    touch "$directory/target/quick/selected"
+    modules+=,${directory#"$home"/}
   done
-  [ -n "$modules" ] || die "--quick $1: the module has no test that runs without a server or process; run bin/sluice test -pl $1 -am"
-  MAVEN_OPTS=${MAVEN_OPTS:-$compiling_jvm} run_stage 'quick tests' -Pquick -pl "${modules#,}" -am test -DexcludedGroups=long -Dsluice.effort=quick
+  [ -n "$modules" ] || die "--quick $1: the module has no tests of its own; run bin/sluice test -pl $1 -am"
+  MAVEN_OPTS=${MAVEN_OPTS:-$compiling_jvm} run_stage 'quick tests' -Pquick -pl "${modules#,}" -am test -DexcludedGroups=long,process -Dsluice.effort=quick
 }
 
 # Builds once with all checkers, and then runs the stages of the given mode on that build.

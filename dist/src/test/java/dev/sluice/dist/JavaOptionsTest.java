@@ -10,10 +10,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs a real JVM through {@code bin/sluice}, and checks the flags that result from {@code SLUICE_JAVA_OPTIONS}. */
+@Tag("process")
 class JavaOptionsTest {
     /** One command for each set of default flags. */
     private static final List<String> COMMANDS = List.of("replica-server", "fileset", "shell");

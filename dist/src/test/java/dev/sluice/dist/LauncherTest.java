@@ -13,10 +13,12 @@ import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@code bin/sluice} as in an unpacked distribution, with a stub for {@code java} that prints its arguments. */
+@Tag("process")
 class LauncherTest {
     private static final String JAVA = """
             #!/bin/sh

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@code package} and {@code plugin} with scripts in the place of Maven, which leaves empty jars, and of Java, which prints its arguments. */
+@Tag("process")
 class PackageCommandTest {
     private static final String CHECKOUT = """
             mkdir -p tools/bin checkout/{bin,config,docs,dist/src/archive}

@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.BufferedReader;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the exit code of a server that receives SIGTERM. */
+@Tag("process")
 class ServerShutdownTest {
     @Test
     void sigtermExitsWithServersOwnExitCode() throws Exception {

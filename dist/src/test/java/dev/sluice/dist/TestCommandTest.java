@@ -10,10 +10,12 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@code bin/sluice test} with a script in Maven's place, which prints its arguments and leaves a prepared report. */
+@Tag("process")
 class TestCommandTest {
     private static final String PASSED = "  <testcase name=\"passes\" classname=\"a.ATest\" time=\"0.1\"/>\n";
     private static final String FAILED = """
@@ -52,7 +54,7 @@ class TestCommandTest {
         Files.copy(
                 Path.of("../bin/sluice"),
                 Files.createDirectories(home.resolve("bin")).resolve("sluice"));
-        for (String file : List.of("bin/checkout.sh", "bin/test.sh", "bin/quick-tests.awk")) {
+        for (String file : List.of("bin/checkout.sh", "bin/test.sh")) {
             Files.copy(Path.of("..", file), home.resolve(file));
         }
         Files.createFile(home.resolve("pom.xml"));
@@ -129,20 +131,20 @@ class TestCommandTest {
     }
 
     @Test
-    void aQuickRunOmitsOtherModulesAndEveryTestThatReachesAServerOrProcess() throws Exception {
-        source("common", "a/PlainTest", "// no ProcessBuilder\nnew Helper();");
-        source("common", "a/Helper", "");
-        source("common", "a/ProcessTest", "new ProcessBuilder();");
-        source("common", "a/IndirectTest", "import dev.sluice.b.Outer;");
-        source("client", "b/Outer", "new Helper();");
-        source("client", "b/Helper", "new ReplicaServer(config);");
-        source("client", "b/OtherTest", "");
+    void aQuickRunOmitsOtherModulesAndTaggedTests() throws Exception {
+        for (String module : List.of("common", "client")) {
+            Files.createDirectories(home.resolve(module + "/src/test/java"));
+            Files.createFile(home.resolve(module + "/pom.xml"));
+        }
+        assertThat(run(PASSED, 0, "--quick").mavenArguments()).containsSequence("-pl", "client,common");
 
         Result result = run(PASSED, 0, "--quick", "common/");
 
-        assertThat(result.mavenArguments()).containsSequence("-Pquick", "-pl", "common", "-am");
-        assertThat(home.resolve("common/target/quick/tests.txt")).hasContent("dev/sluice/a/PlainTest.java");
-        assertThat(home.resolve("client/target/quick/tests.txt")).doesNotExist();
+        assertThat(result.mavenArguments())
+                .containsSequence("-Pquick", "-pl", "common", "-am")
+                .contains("-DexcludedGroups=long,process");
+        assertThat(home.resolve("common/target/quick/selected")).exists();
+        assertThat(home.resolve("client/target/quick/selected")).doesNotExist();
         assertThat(result.lastLine()).isEqualTo("1 passed, 0 failed, 0 skipped");
         assertThat(run(PASSED, 0, "--quick", "comon").lastLine()).contains("expected the directory of a module");
     }
@@ -185,13 +187,6 @@ class TestCommandTest {
         Process process = builder.start();
         String printed = new String(process.getInputStream().readAllBytes(), UTF_8);
         return new Result(process.waitFor(), printed.lines().toList());
-    }
-
-    private void source(String module, String name, String code) throws IOException {
-        Path file = home.resolve(module + "/src/test/java/dev/sluice/" + name + ".java");
-        Files.createDirectories(file.getParent());
-        Files.writeString(file, code + "\n");
-        Files.writeString(home.resolve(module + "/pom.xml"), "");
     }
 
     private void script(String name, String body) throws IOException {

@@ -48,10 +48,12 @@ import java.util.stream.IntStream;
 import org.apache.thrift.TBase;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A replica server with several data directories. */
+@Tag("process")
 class SeveralDisksTest {
     @TempDir
     Path directory;

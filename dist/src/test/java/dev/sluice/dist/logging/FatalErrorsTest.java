@@ -13,9 +13,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that a fatal error on any thread, even if caught, makes the process print the cause and exit so it is restarted. */
+@Tag("process")
 class FatalErrorsTest {
     private static final String FATAL_MESSAGE = "Fatal error, exiting with code 3";
 

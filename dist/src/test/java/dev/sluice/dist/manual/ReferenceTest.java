@@ -43,6 +43,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
@@ -55,6 +56,7 @@ import picocli.CommandLine.Model.OptionSpec;
  * Generates the pages of {@code docs/reference} from the code and from running servers, and compares them with the files. {@code
  * -Dsluice.config.update=true} rewrites the files.
  */
+@Tag("process")
 final class ReferenceTest {
     private static final int TIMEOUT_MS = 60_000;
     /** The help of a remote command: its name, its arguments if any, a dash and the description. */

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DynamicContainer;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.TestInstance;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs every case of the conformance tables, in both header versions, against three replica servers. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("process")
 class ConformanceTest {
     private static final int REPLICA_SERVERS = 3;
 

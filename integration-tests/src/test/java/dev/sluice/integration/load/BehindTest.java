@@ -14,10 +14,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** B.20: loads of mode behind, in which existing rows take precedence. */
+@Tag("process")
 final class BehindTest {
     private static final int PARTITIONS = 2;
     private static final int ROWS = 1_000;

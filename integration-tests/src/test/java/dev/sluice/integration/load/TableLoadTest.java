@@ -14,9 +14,11 @@ import java.nio.file.Path;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tables whose columns change, from {@code sluice load --fields} to a Redis client. It is the short tests' only complete load of a table. */
+@Tag("process")
 class TableLoadTest extends LoadCommandFixture {
     @Test
     void aDeletedEntityLosesEveryFieldExceptNewerWrites() throws IOException {

@@ -7,10 +7,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that every command, option, route and metric of an earlier release still exists. Additions are allowed. */
+@Tag("process")
 final class ReleasedNamesTest {
     @TempDir
     private Path directory;

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>S1.2, S1.14, B.1, B.2, B.3, B.6, B.7, B.9, B.10, B.11, B.12: loads run, pause, restart and are canceled during the faults.
  */
 @ExtendWith(QuietServers.class)
+@Tag("process")
 final class SimulationTest {
     private static final long FAULTY_MS = 6_000;
     private static final int SEEDS = Effort.seeds(100, 2_000);

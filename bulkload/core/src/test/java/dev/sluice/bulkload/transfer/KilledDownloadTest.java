@@ -19,10 +19,12 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** B.8: after a process is killed during a download, at most 8 MiB of each file in flight is downloaded again. */
+@Tag("process")
 class KilledDownloadTest {
     private static final int FILE_BYTES = 48 * 1024 * 1024;
 

@@ -16,10 +16,12 @@ import java.nio.file.Path;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The memory limit holds: a process with only slightly more heap builds a set many times larger. */
+@Tag("process")
 class MemoryLimitTest {
     private static final int ROWS = 400_000;
     private static final int VALUE_BYTES = 200;
