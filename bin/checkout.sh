@@ -73,11 +73,13 @@ build() {
   if [ -n "$missing" ] || stale "$module"; then
     build_with_plugins "$module"
   fi
-  if [ -d "$home/plugins/hdfs" ] && stale bulkload/hdfs; then
-    install_plugin hdfs
-  fi
-  need_java jdk
   find_plugins
+  for name in ${plugins[@]+"${plugins[@]}"}; do
+    if is_one_of "$name" "${optional_plugins[@]}" && stale "bulkload/$name"; then
+      install_plugin "$name"
+    fi
+  done
+  need_java jdk
   set_classpath "$home/$module/target/lib"
 }
 
@@ -172,49 +174,50 @@ install_plugin() {
   [ $# = 1 ] || die "a checkout builds its plugins, and takes no archive: run bin/sluice plugin $1"
   quiet_build "bulkload/$1" -Dmaven.test.skip=true package
   copy_plugin "$1"
-  say "installed in plugins/$1; restart running servers to load it"
+  say "installed in plugins/$1$(restart_advice "$1")"
 }
 
 # Builds one or all kinds of package, with everything except a JVM. Packages of the same commit are identical.
 make_package() {
-  local kind=${1:-} target=$home/dist/target modules=dist version build
-  case "$kind" in
-    '' | hdfs) modules=dist,bulkload/hdfs ;;
-    tar | deb) ;;
-    maven)
-      make_repository
-      echo "$target/maven"
-      return
-      ;;
-    *) die "package '$kind': expected tar, deb, hdfs or maven, or no argument for all kinds" ;;
-  esac
+  local kind=${1:-} target=$home/dist/target modules=dist name version build
+  is_one_of "$kind" '' tar deb maven "${optional_plugins[@]}" ||
+    die "package '$kind': expected one of: tar deb ${optional_plugins[*]} maven; or no argument for all kinds"
+  if [ "$kind" = maven ]; then
+    make_repository
+    echo "$target/maven"
+    return
+  fi
+  for name in "${optional_plugins[@]}"; do
+    ! is_one_of "$kind" '' "$name" || modules+=,bulkload/$name
+  done
   # Always build: neither a new commit nor a deleted source makes a module stale.
   build_with_plugins "$modules"
-  [[ $modules != *hdfs || ! -d $home/plugins/hdfs ]] || copy_plugin hdfs
   version=$(sed -n 's|^  <version>\(.*\)</version>|\1|p' "$home/pom.xml" | head -n 1)
   build="$version $(sed -n 's/^commit=//p' "$home/common/target/classes/dev/sluice/common/command/build.properties")"
-  [ "$kind" = hdfs ] || make_archive "$build" "$target/sluice-$version.tar.gz"
-  [[ $modules != *hdfs ]] || make_plugin_archive hdfs "$build" "$target/plugins/sluice-hdfs-$version.tar.gz"
-  case "$kind" in
-    tar) echo "$target/sluice-$version.tar.gz" ;;
-    deb)
-      quiet_maven -pl dist jdeb:jdeb@deb
-      echo "$target/sluice-$version.deb"
-      ;;
-    hdfs)
-      quiet_maven -pl dist jdeb:jdeb@hdfs-deb
-      printf '%s\n' "$target/plugins/sluice-hdfs-$version".{tar.gz,deb}
-      ;;
-    *)
-      # Without a kind, standard output has only the path of the archive.
-      echo "$target/sluice-$version.tar.gz"
-      quiet_maven -pl dist jdeb:jdeb@deb jdeb:jdeb@hdfs-deb
-      say "package for Debian and Ubuntu: $target/sluice-$version.deb"
-      say "HDFS plugin: $target/plugins/sluice-hdfs-$version.tar.gz and .deb"
-      make_repository
-      say "Maven repository for your applications: $target/maven"
-      ;;
-  esac
+  if is_one_of "$kind" '' tar deb; then
+    make_archive "$build" "$target/sluice-$version.tar.gz"
+    [ "$kind" = deb ] || echo "$target/sluice-$version.tar.gz"
+  fi
+  if is_one_of "$kind" '' deb; then
+    quiet_maven -pl dist jdeb:jdeb@deb
+    report_package "$kind" 'package for Debian and Ubuntu' "$target/sluice-$version.deb"
+  fi
+  for name in "${optional_plugins[@]}"; do
+    is_one_of "$kind" '' "$name" || continue
+    [ ! -d "$home/plugins/$name" ] || copy_plugin "$name"
+    make_plugin_archive "$name" "$build" "$target/plugins/sluice-$name-$version.tar.gz"
+    quiet_maven -pl dist jdeb:jdeb@plugin-deb "-Dsluice.plugin=$name"
+    report_package "$kind" "plugin $name" "$target/plugins/sluice-$name-$version".{tar.gz,deb}
+  done
+  if [ -z "$kind" ]; then
+    make_repository
+    say "Maven repository for your applications: $target/maven"
+  fi
+}
+
+# Takes the requested kind, a description and paths. Without a kind, standard output has only the path of the main archive.
+report_package() {
+  if [ -n "$1" ]; then printf '%s\n' "${@:3}"; else say "$2: ${*:3}"; fi
 }
 
 # Builds a Maven repository with the published artifacts.

@@ -120,24 +120,25 @@
             </configuration>
           </execution>
           <execution>
-            <id>hdfs-deb</id><phase>none</phase><goals><goal>jdeb</goal></goals>
+            <!-- Called once for each optional plugin, with its name in the property sluice.plugin. -->
+            <id>plugin-deb</id><phase>none</phase><goals><goal>jdeb</goal></goals>
             <configuration>
-              <deb>${project.build.directory}/plugins/sluice-hdfs-${project.version}.deb</deb>
-              <changesOut>${project.build.directory}/plugins/sluice-hdfs-${project.version}.changes</changesOut>
-              <controlDir>${project.basedir}/src/deb/hdfs-control</controlDir>
+              <deb>${project.build.directory}/plugins/sluice-${sluice.plugin}-${project.version}.deb</deb>
+              <changesOut>${project.build.directory}/plugins/sluice-${sluice.plugin}-${project.version}.changes</changesOut>
+              <controlDir>${project.basedir}/src/deb/${sluice.plugin}-control</controlDir>
               <attach>false</attach>
               <dataSet>
                 <data>
                   <type>archive</type>
-                  <src>${project.build.directory}/plugins/sluice-hdfs-${project.version}.tar.gz</src>
+                  <src>${project.build.directory}/plugins/sluice-${sluice.plugin}-${project.version}.tar.gz</src>
                   <mapper><type>perm</type><prefix>/usr/share/sluice/plugins</prefix></mapper>
                 </data>
                 <data>
-                  <type>file</type><src>${project.basedir}/../LICENSE</src><dst>/usr/share/doc/sluice-hdfs/copyright</dst>
+                  <type>file</type><src>${project.basedir}/../LICENSE</src><dst>/usr/share/doc/sluice-${sluice.plugin}/copyright</dst>
                   <mapper><type>perm</type><filemode>644</filemode></mapper>
                 </data>
                 <data>
-                  <type>file</type><src>${project.basedir}/../NOTICE</src><dst>/usr/share/doc/sluice-hdfs/NOTICE</dst>
+                  <type>file</type><src>${project.basedir}/../NOTICE</src><dst>/usr/share/doc/sluice-${sluice.plugin}/NOTICE</dst>
                   <mapper><type>perm</type><filemode>644</filemode></mapper>
                 </data>
               </dataSet>

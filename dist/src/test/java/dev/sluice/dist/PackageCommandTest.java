@@ -26,7 +26,7 @@ class PackageCommandTest {
             #!/bin/bash
             mkdir -p dist/target/lib common/target/classes/dev/sluice/common/command
             echo "commit=$(cat commit)" >common/target/classes/dev/sluice/common/command/build.properties
-            for name in parquet s3 hdfs; do
+            for name in parquet s3 hdfs lake; do
               [[ $* == *bulkload/$name* ]] || continue
               mkdir -p bulkload/$name/target/plugin
               touch bulkload/$name/target/plugin/bulkload-$name-1.0.jar
@@ -97,6 +97,29 @@ class PackageCommandTest {
     }
 
     @Test
+    void onlyCommandsThatReadRowsLoadTheLakePlugin() throws Exception {
+        run(INSTALL + "checkout/bin/sluice package lake; mv checkout/dist/target/plugins/*.tar.gz opt");
+        assertThat(refused("plugin lake hdfs:1.tar.gz")).contains("is not the lake plugin");
+
+        for (String sluice : new String[] {SLUICE, "checkout/bin/sluice "}) {
+            assertThat(run(sluice + "load table")).doesNotContain("plugins/lake");
+            assertThat(run(sluice + "plugin lake")).contains("installed").doesNotContain("restart");
+            assertThat(run(sluice + "load table")).contains("plugins/lake/*", "plugins/parquet/*");
+            assertThat(run(sluice + "fileset build table")).contains("plugins/lake/*");
+            assertThat(run(sluice + "replica-server")).doesNotContain("plugins/lake");
+        }
+    }
+
+    @Test
+    void checkoutRebuildsAStalePluginForTheCommandsThatLoadIt() throws Exception {
+        run("checkout/bin/sluice plugin lake; touch -d 2000-01-01 checkout/bulkload/lake/target/built");
+
+        assertThat(run("checkout/bin/sluice shell")).doesNotContain("building bulkload/lake");
+        assertThat(run("checkout/bin/sluice load table")).contains("building bulkload/lake");
+        assertThat(run("checkout/bin/sluice load table")).doesNotContain("building");
+    }
+
+    @Test
     void wrongArchiveChangesNothing() throws Exception {
         run(INSTALL + SLUICE + """
                 plugin hdfs hdfs:1.tar.gz
@@ -119,7 +142,7 @@ class PackageCommandTest {
         assertThat(refused("plugin hdfs link.tar.gz")).contains("is not the hdfs plugin");
         assertThat(refused("plugin hdfs truncated.tar.gz")).contains("is damaged");
         assertThat(refused("plugin hdfs missing.tar.gz")).contains("cannot read the file missing.tar.gz");
-        assertThat(refused("plugin ../lib")).contains("expected s3, hdfs or parquet");
+        assertThat(refused("plugin ../lib")).contains("expected one of: hdfs lake parquet s3");
         assertThat(run("find opt -printf '%p %i\\n' | sort")).isEqualTo(before);
     }
 
@@ -148,6 +171,7 @@ class PackageCommandTest {
         ProcessBuilder builder = new ProcessBuilder("bash", "-e", file.toString())
                 .directory(directory.toFile())
                 .redirectErrorStream(true);
+        builder.environment().put("XDG_CACHE_HOME", directory.toString());
         builder.environment().put("SOURCES", Path.of("..").toRealPath().toString());
         builder.environment().put("PATH", directory.resolve("tools/bin") + ":" + System.getenv("PATH"));
         builder.environment().put("JAVA_HOME", directory.resolve("tools").toString());
