@@ -204,6 +204,9 @@ final class S3Upload implements AutoCloseable {
             ListMultipartUploadsResponse page;
             do {
                 page = store.call(directory, client -> client.listMultipartUploads(request.build()));
+                if (page.uploads().isEmpty() && !prefix.isEmpty() && isFromMinio(page)) {
+                    return list(store, directory, "");
+                }
                 uploads.addAll(page.uploads());
                 request.keyMarker(page.nextKeyMarker()).uploadIdMarker(page.nextUploadIdMarker());
             } while (Boolean.TRUE.equals(page.isTruncated()) && page.nextKeyMarker() != null);
@@ -213,5 +216,10 @@ final class S3Upload implements AutoCloseable {
             }
         }
         return uploads;
+    }
+
+    /** MinIO takes a prefix for a complete key, but lists all uploads of the bucket without one. */
+    private static boolean isFromMinio(ListMultipartUploadsResponse page) {
+        return page.sdkHttpResponse().firstMatchingHeader("Server").orElse("").startsWith("MinIO");
     }
 }

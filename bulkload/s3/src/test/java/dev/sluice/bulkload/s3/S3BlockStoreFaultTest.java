@@ -633,6 +633,24 @@ class S3BlockStoreFaultTest {
                 .containsExactly("DELETE /sets/dir/a?uploadId=1", "DELETE /sets/dir/b?uploadId=1");
     }
 
+    @ParameterizedTest
+    @CsvSource({"MinIO, true", "AmazonS3, false"})
+    void onlyMinioIsAskedForTheUploadsOfTheWholeBucket(String server, boolean isAsked) throws Exception {
+        answer = exchange -> {
+            boolean hasPrefix =
+                    String.valueOf(exchange.getRequestURI().getQuery()).contains("prefix=dir");
+            String page = hasPrefix ? "" : upload("dir/a") + upload("dir2/b");
+            exchange.getResponseHeaders().set("Server", server);
+            respond(exchange, 200, "<ListMultipartUploadsResult>" + page + "</ListMultipartUploadsResult>");
+        };
+
+        store.discardUnfinished("dir", write -> true);
+
+        assertThat(requests)
+                .filteredOn(request -> request.startsWith("DELETE"))
+                .isEqualTo(isAsked ? List.of("DELETE /sets/dir/a?uploadId=1") : List.of());
+    }
+
     private static String upload(String key) {
         return "<Upload><Key>" + key
                 + "</Key><UploadId>1</UploadId><Initiated>1970-01-01T00:00:01Z</Initiated></Upload>";
