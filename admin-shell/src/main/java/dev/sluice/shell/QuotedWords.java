@@ -43,7 +43,7 @@ final class QuotedWords {
                     && text.startsWith("-")
                     && !NUMBER.matcher(text).matches()
                     && canBeValue(command.getCommandSpec(), arguments[i - 1]);
-            arguments[i] = isMasked ? MASKED_DASH + text.substring(1) : text;
+            arguments[i] = isMasked ? asValue(text) : text;
         }
         String[] plain = words.stream().map(Word::text).toArray(String[]::new);
         if (Arrays.equals(arguments, plain)) {
@@ -62,6 +62,11 @@ final class QuotedWords {
         } catch (ParameterException e) {
             return Optional.of(e);
         }
+    }
+
+    /** Masks a word that picocli might take for an option. */
+    static String asValue(String text) {
+        return text.startsWith("-") ? MASKED_DASH + text.substring(1) : text;
     }
 
     /** Restores the words in a value or in an error message. */

@@ -7,6 +7,7 @@ import dev.sluice.shell.cli.ColoredHelp;
 import dev.sluice.shell.cli.EmptyPathCheck;
 import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.shell.cli.ShellFailure;
+import dev.sluice.shell.cli.Spellings;
 import dev.sluice.shell.commands.app.AppCommands;
 import dev.sluice.shell.commands.app.AppSettingCommands;
 import dev.sluice.shell.commands.app.CompactionCommands;
@@ -70,18 +71,18 @@ final class Shell {
         add(Topic.REPAIR, OperationCommands.all());
         add(Topic.APPS, AppCommands.all());
         add(Topic.APPS, AppSettingCommands.all());
-        add(Topic.APPS, EnvCommands.all());
+        add(Topic.APPS, EnvCommands.all()).forEach(AppArgument::addAsSelection);
         add(Topic.REPAIR, CompactionCommands.all());
         add(Topic.REPAIR, List.of(new ScrubCommand()));
-        add(Topic.ROWS, DataCommands.all());
-        add(Topic.ROWS, ScanCommands.all(session));
+        add(Topic.ROWS, DataCommands.all()).forEach(AppArgument::addAsSelection);
+        add(Topic.ROWS, ScanCommands.all(session)).forEach(AppArgument::addAsSelection);
         add(Topic.LOADS, LoadCommands.all());
         add(Topic.BACKUP, CheckpointCommands.all());
         add(Topic.EPOCHS, EpochCommands.all());
         add(Topic.BACKUP, StoredCheckpointCommands.all());
         add(Topic.BACKUP, ScheduleCommands.all());
         add(Topic.POLICIES, PolicyCommands.all());
-        add(Topic.CLUSTER, RemoteCommand.all(session));
+        add(Topic.CLUSTER, RemoteCommand.all());
         add(Topic.SHELL, PromptCommands.all(session));
         add(Topic.SHELL, List.of(new CommandLine.HelpCommand()));
         commands.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST_HEADING, help -> "");
@@ -94,32 +95,60 @@ final class Shell {
         commands.setTrimQuotes(false);
         QuotedWords.install(commands);
         commands.setColorScheme(CommandLine.Help.defaultColorScheme(CommandLine.Help.Ansi.OFF));
-        commands.setExecutionStrategy(new EmptyPathCheck(new ColoredHelp()));
+        commands.setHelpFactory(new Spellings());
+        EmptyPathCheck execution = new EmptyPathCheck(new ColoredHelp());
+        commands.setExecutionStrategy(parsed -> session.runOn(
+                AppArgument.selection(parsed).orElse(session.tableInUse()), () -> execution.execute(parsed)));
         RemoteCommand.passThroughArguments(commands);
         commands.setExecutionExceptionHandler((failure, command, parsed) -> report(failure, command));
         commands.setParameterExceptionHandler((failure, words) -> {
             if (asksForJson(failure.getCommandLine())) {
-                printJson("ERR_INVALID_PARAMETERS", failure);
+                printJson("ERR_INVALID_PARAMETERS", Spellings.message(failure));
                 return ExitCodes.WRONG_USE;
             }
-            session.err().println(QuotedWords.unmask("ERROR: " + failure.getMessage()));
+            session.err().println(QuotedWords.unmask("ERROR: " + Spellings.message(failure)));
             CommandLine.UnmatchedArgumentException.printSuggestions(failure, session.err());
             String name = failure.getCommandLine().getCommandName();
-            session.err().println(name.isEmpty() ? "'help' lists the commands" : "'help " + name + "' shows the usage");
+            String help = (commands.getCommandName() + " help").strip();
+            session.err()
+                    .println(
+                            name.isEmpty()
+                                    ? "'help' lists the commands"
+                                    : "'" + help + " " + name + "' shows the usage");
             session.err().flush();
             return ExitCodes.WRONG_USE;
         });
     }
 
-    private void add(Topic topic, List<Object> added) {
+    private List<CommandSpec> add(Topic topic, List<Object> added) {
+        List<CommandSpec> specs = new ArrayList<>();
         for (Object command : added) {
             if (command instanceof SessionCommand ofSession) {
                 ofSession.attach(session);
             }
             CommandLine line = new CommandLine(command);
+            if (AppArgument.isFirstParameter(line.getCommandSpec())) {
+                AppArgument.addAsFirstParameter(line.getCommandSpec());
+            }
             commands.addSubcommand(line);
-            topics.computeIfAbsent(topic, unused -> new ArrayList<>()).add(line.getCommandSpec());
+            specs.add(line.getCommandSpec());
         }
+        topics.computeIfAbsent(topic, unused -> new ArrayList<>()).addAll(specs);
+        return specs;
+    }
+
+    /** Commands have Pegasus' names, but may be written with hyphens like everything else. */
+    String commandName(String word) {
+        String name = word.replace('-', '_');
+        return commands.getSubcommands().containsKey(name) ? name : word;
+    }
+
+    /** Returns the arguments for picocli. */
+    String[] arguments(List<CommandTokenizer.Word> words) {
+        List<CommandTokenizer.Word> named = new ArrayList<>(words);
+        int at = words.size() > 1 && words.get(0).text().equals("help") ? 1 : 0;
+        named.set(at, new CommandTokenizer.Word(commandName(words.get(at).text()), false));
+        return QuotedWords.mask(commands, named);
     }
 
     private String listByTopic(Help help) {
@@ -147,7 +176,7 @@ final class Shell {
             return ExitCodes.WRONG_USE;
         }
         for (List<CommandTokenizer.Word> words : split) {
-            int code = commands.execute(QuotedWords.mask(commands, words));
+            int code = commands.execute(arguments(words));
             session.out().flush();
             if (code != ExitCodes.DONE || session.isExited()) {
                 return code;
@@ -174,7 +203,7 @@ final class Shell {
         if (asksForJson(command)) {
             printJson(
                     failure instanceof ClientException known ? known.error().name() : "ERR_INVALID_PARAMETERS",
-                    failure);
+                    String.valueOf(failure.getMessage()));
         } else {
             session.err().println("ERROR: " + failure.getMessage());
             session.err().flush();
@@ -189,10 +218,10 @@ final class Shell {
         return given || session.json(new JsonOption());
     }
 
-    private void printJson(String error, Exception failure) {
+    private void printJson(String error, String message) {
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("error", error);
-        fields.put("message", failure.getMessage());
+        fields.put("message", message);
         session.err().print(QuotedWords.unmask(JsonText.indented(fields)) + "\n");
         session.err().flush();
     }

@@ -1,10 +1,8 @@
 package dev.sluice.shell;
 
-import dev.sluice.client.ClientOptions;
 import dev.sluice.client.SluiceClient;
 import dev.sluice.common.config.ConfigException;
 import dev.sluice.common.time.LocalTimeZone;
-import dev.sluice.shell.cli.ClusterArguments;
 import dev.sluice.shell.cli.ConsoleCheck;
 import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.shell.cli.StandardOutput;
@@ -33,7 +31,7 @@ public final class ShellCommand implements Callable<Integer> {
     private CommandSpec spec;
 
     @Mixin
-    private ClusterArguments cluster;
+    private ConnectionOptions connection;
 
     @Option(
             names = {"-c", "--command"},
@@ -53,19 +51,12 @@ public final class ShellCommand implements Callable<Integer> {
             description = "Print the output of every command as JSON.")
     private boolean json;
 
-    @Option(
-            names = {"-t", "--timeout_ms"},
-            defaultValue = "5000",
-            description = "Timeout of data requests; doubled for meta server requests (default: ${DEFAULT-VALUE}).")
-    private int timeoutMs;
-
     @Option(names = "--history", description = "Command history file (default: ~/.sluice_history).")
     private Path history = Path.of(System.getProperty("user.home"), ".sluice_history");
 
     @Override
     public Integer call() throws IOException {
-        ClientOptions options = ClientOptions.DEFAULTS.withTimeoutMs(timeoutMs).withAdminTimeoutMs(2 * timeoutMs);
-        try (SluiceClient client = cluster.connect(options)) {
+        try (SluiceClient client = connection.connect()) {
             boolean terminal = ConsoleCheck.isTerminal();
             if (commands.isEmpty() && terminal) {
                 return Prompt.run(client, app, json, history);

@@ -1,11 +1,11 @@
 package dev.sluice.shell;
 
 import dev.sluice.client.ClientException;
+import dev.sluice.shell.cli.Spellings;
 import dev.sluice.wire.admin.AppInfo;
 import dev.sluice.wire.admin.AppStatus;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.jline.reader.Candidate;
 import org.jline.reader.Completer;
@@ -19,8 +19,6 @@ import picocli.CommandLine.Model.OptionSpec;
 /** Tab completion for command names, options and app names. */
 final class ShellCompleter implements Completer {
     private static final Logger LOG = LoggerFactory.getLogger(ShellCompleter.class);
-    private static final Set<String> TAKE_AN_APP = Set.of("app", "use", "drop", "rename");
-    private static final Set<String> APP_OPTIONS = Set.of("-a", "--app_name");
 
     private final Shell shell;
 
@@ -40,7 +38,7 @@ final class ShellCompleter implements Completer {
         if (before.isEmpty()) {
             return startingWith(begun, shell.commands().getSubcommands().keySet().stream());
         }
-        CommandLine command = shell.commands().getSubcommands().get(before.get(0));
+        CommandLine command = shell.commands().getSubcommands().get(shell.commandName(before.get(0)));
         if (command == null) {
             return List.of();
         }
@@ -49,16 +47,20 @@ final class ShellCompleter implements Completer {
             return startingWith(begun, shell.commands().getSubcommands().keySet().stream());
         }
         if (begun.startsWith("-")) {
-            return startingWith(begun, command.getCommandSpec().optionsMap().keySet().stream());
+            return startingWith(
+                    begun,
+                    command.getCommandSpec().options().stream()
+                            .filter(option -> !option.hidden())
+                            .flatMap(option -> Spellings.shown(option).stream()));
         }
-        boolean asArgument = before.size() == 1 && TAKE_AN_APP.contains(command.getCommandName());
+        boolean asArgument = before.size() == 1 && AppArgument.isFirstParameter(command.getCommandSpec());
         return asArgument || isAppOption(command, last) ? startingWith(begun, apps().stream()) : List.of();
     }
 
     /** True if the word is an option whose value is an app; {@code -a} of some commands is a flag. */
     private static boolean isAppOption(CommandLine command, String word) {
-        OptionSpec option = command.getCommandSpec().findOption(word);
-        return APP_OPTIONS.contains(word) && option != null && option.arity().max() > 0;
+        OptionSpec option = command.getCommandSpec().optionsMap().get(word);
+        return option != null && Spellings.preferred(option).equals(AppArgument.NAME);
     }
 
     private List<String> apps() {

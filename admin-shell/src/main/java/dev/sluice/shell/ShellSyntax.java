@@ -33,7 +33,6 @@ public final class ShellSyntax {
 
     /** Parses the commands of a line. Throws if the shell would report a usage error. */
     public void parse(String line) {
-        CommandTokenizer.commands(line)
-                .forEach(words -> shell.commands().parseArgs(QuotedWords.mask(shell.commands(), words)));
+        CommandTokenizer.commands(line).forEach(words -> shell.commands().parseArgs(shell.arguments(words)));
     }
 }

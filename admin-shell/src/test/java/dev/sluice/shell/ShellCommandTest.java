@@ -77,7 +77,7 @@ class ShellCommandTest {
                 .as("empty means the default")
                 .isNotEqualTo(ExitCodes.WRONG_USE);
         assertThat(run("restore_app copy --from /backup -r -1")).isEqualTo(ExitCodes.FAILED);
-        assertThat(err.toString()).contains("--max_count -2: expected", "--replica_count -1: expected");
+        assertThat(err.toString()).contains("--limit -2: expected", "--replicas -1: expected");
     }
 
     @Test
@@ -354,7 +354,7 @@ class ShellCommandTest {
 
         assertThat(err).hasToString("""
                 start bulk load failed, error=ERR_BUSY [hint:"app(orders) is already executing bulk load"]
-                ERROR: file_provider_type should not be empty
+                ERROR: file_provider_type should not be empty: specify --store
                 query bulk load failed, error=ERR_APP_NOT_EXIST [hint:"app(orders) is not existed or not available"]
                 """);
     }
@@ -480,9 +480,9 @@ class ShellCommandTest {
                 .isEqualTo(ExitCodes.FAILED);
 
         assertThat(err).hasToString("""
-                ERROR: no manual compaction of app 'orders' was started: start_manual_compaction -a orders starts a compaction
-                ERROR: no manual compaction of app 'orders' was started: start_manual_compaction -a orders starts a compaction
-                ERROR: no app is selected: run 'use <app_name>' ('ls' lists the apps)
+                ERROR: no manual compaction of app 'orders' was started: start_manual_compaction --app orders starts a compaction
+                ERROR: no manual compaction of app 'orders' was started: start_manual_compaction --app orders starts a compaction
+                ERROR: no app is selected: run 'use <app_name>' in the shell, or add --app ('ls' lists the apps)
                 ERROR: target level 0: expected -1, or at least 1
                 ERROR: ERR_OPERATION_DISABLED: start manual compaction of app 'orders' [hint: delete the env manual_compact.disabled]
                 """);
@@ -524,7 +524,7 @@ class ShellCommandTest {
 
         assertThat(out.toString())
                 .contains("start_bulk_load", "query_bulk_load_status", "cluster_info")
-                .contains("--file_provider_type");
+                .contains("--store");
     }
 
     @Test

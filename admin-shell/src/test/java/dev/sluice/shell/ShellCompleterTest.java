@@ -34,7 +34,7 @@ class ShellCompleterTest {
     @Test
     void optionsAreThoseOfTheCommand() {
         assertThat(completer.completions(List.of("cancel_bulk_load"), "-"))
-                .contains("-a", "--app_name", "-f", "--forced", "-j");
+                .containsExactlyInAnyOrder("-a", "--app", "-f", "--force", "-j", "--json");
         assertThat(completer.completions(List.of("nothing"), "-")).isEmpty();
     }
 

@@ -48,6 +48,15 @@ final class Arguments {
         return arguments.expanded.toArray(String[]::new);
     }
 
+    /** Checks arguments that are not expanded. */
+    static void requireExact(CommandLine command, String... given) {
+        Arguments arguments = new Arguments(command, Path.of(""));
+        for (String word : given) {
+            arguments.requireExact(word);
+            arguments.expanded.add(word);
+        }
+    }
+
     private void requireExact(String word) {
         if (word.indexOf(UNDECODABLE) >= 0 && !wasGivenInUtf8(word)) {
             throw new ParameterException(

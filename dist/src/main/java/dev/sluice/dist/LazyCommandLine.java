@@ -21,10 +21,10 @@ final class LazyCommandLine {
      * @param all the root command, which declares all subcommands
      */
     static CommandLine of(Class<?> all, String... words) {
-        List<Class<?>> named = named(all, words);
-        if (named.isEmpty() || named.contains(CommandLine.HelpCommand.class)) {
+        if (!selectsCommand(all, words)) {
             return new CommandLine(all);
         }
+        List<Class<?>> named = named(all, words);
         CommandSpec root = CommandSpec.create().name(nameOf(all));
         CommandSpec around = root;
         Class<?> last = named.remove(named.size() - 1);
@@ -35,6 +35,12 @@ final class LazyCommandLine {
         }
         around.addSubcommand(nameOf(last), new CommandLine(last));
         return new CommandLine(root);
+    }
+
+    /** Whether the arguments begin with a subcommand that needs no other, as {@code help} does. */
+    static boolean selectsCommand(Class<?> all, String... words) {
+        List<Class<?>> named = named(all, words);
+        return !named.isEmpty() && !named.contains(CommandLine.HelpCommand.class);
     }
 
     /** Returns the subcommand path that the arguments select, outermost first. */

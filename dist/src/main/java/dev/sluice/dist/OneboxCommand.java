@@ -165,7 +165,7 @@ final class OneboxCommand implements Callable<Integer> {
                         layout.replicaServers().stream().map(HostPort::toString).collect(Collectors.joining(","));
                 spec.commandLine()
                         .getErr()
-                        .println("The meta servers are waiting for recovery: run 'recover -s " + servers
+                        .println("The meta servers are waiting for recovery: run 'recover --node " + servers
                                 + "' in the shell");
                 spec.commandLine().getErr().flush();
                 while (Readiness.isUnderRecovery(client, READY_TIMEOUT_MS, abortCheck)) {

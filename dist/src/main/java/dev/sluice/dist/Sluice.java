@@ -9,21 +9,30 @@ import dev.sluice.common.text.TerminalWriter;
 import dev.sluice.dist.demo.DemoCommand;
 import dev.sluice.dist.doctor.DoctorCommand;
 import dev.sluice.dist.logging.QuietLogbackProvider;
+import dev.sluice.shell.DirectCommands;
 import dev.sluice.shell.ShellCommand;
 import dev.sluice.shell.cli.ColoredHelp;
 import dev.sluice.shell.cli.EmptyPathCheck;
+import dev.sluice.shell.cli.Spellings;
 import dev.sluice.shell.cli.StandardOutput;
 import dev.sluice.shell.fileset.FilesetCommand;
 import dev.sluice.shell.load.LoadCommand;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.io.Writer;
 import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
@@ -37,7 +46,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
         footer = {
             "",
             "Additional commands:",
-            "  plugin     Installs the HDFS block store: 'plugin hdfs [ARCHIVE]'.",
+            "  plugin     Installs a plugin: 'plugin hdfs|lake [ARCHIVE]'.",
             "",
             "Only in a source checkout:",
             "  test       Builds everything and runs tests; see test --help.",
@@ -56,6 +65,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
             FilesetCommand.class,
             ImageCommand.class,
             DoctorCommand.class,
+            CompletionCommand.class,
             VersionCommand.class,
             CommandLine.HelpCommand.class
         })
@@ -77,16 +87,62 @@ public final class Sluice {
         // Otherwise picocli looks for Groovy's and JDBC's classes, which opens every jar.
         System.getProperties().putIfAbsent("picocli.disable.closures", "true");
         System.getProperties().putIfAbsent("picocli.converters.excludes", "java.sql.*");
-        CommandLine root = LazyCommandLine.of(Sluice.class, args)
-                .setOut(new PrintWriter(System.out, true, UTF_8))
-                .setErr(new PrintWriter(System.err, true, UTF_8));
-        System.exit(run(root, args));
+        System.exit(run(new PrintWriter(System.out, true, UTF_8), new PrintWriter(System.err, true, UTF_8), args));
+    }
+
+    /** Runs one of the commands above or a command of the shell, and returns its exit code. */
+    public static int run(PrintWriter out, PrintWriter err, String... args) {
+        if (LazyCommandLine.selectsCommand(Sluice.class, args)) {
+            return run(LazyCommandLine.of(Sluice.class, args).setOut(out).setErr(err), args);
+        }
+        DirectCommands direct = new DirectCommands(out, err);
+        if (args.length == 2 && args[0].equals("help") && direct.has(args[1])) {
+            return direct.run(args[1], "--help");
+        }
+        if (args.length == 0 || !direct.has(args[0])) {
+            return run(withShellCommands(direct).setOut(out).setErr(err), args);
+        }
+        try {
+            // Keys and values may begin with @, so there are no argument files.
+            Arguments.requireExact(new CommandLine(CommandSpec.create().name("sluice")).setErr(err), args);
+        } catch (ParameterException e) {
+            return reportUsageError(e);
+        }
+        return direct.run(args);
+    }
+
+    /** The syntax of all commands, for completion and the manual. Only {@link #run} can run those of the shell. */
+    public static CommandLine allCommands() {
+        PrintWriter discarded = new PrintWriter(Writer.nullWriter());
+        return withShellCommands(new DirectCommands(discarded, discarded));
+    }
+
+    /** Adds the shell's commands for suggestions and help, which lists only their names. */
+    private static CommandLine withShellCommands(DirectCommands direct) {
+        CommandLine root = new CommandLine(Sluice.class);
+        Set<String> own = Set.copyOf(root.getSubcommands().keySet());
+        Map<String, String> topics = new LinkedHashMap<>();
+        direct.byTopic().forEach((topic, commands) -> {
+            topics.put(topic, commands.stream().map(CommandSpec::name).collect(Collectors.joining(" ")));
+            for (CommandSpec command : commands) {
+                root.addSubcommand(command.commandLine());
+            }
+        });
+        root.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, help -> {
+            Map<String, CommandLine.Help> listed = new LinkedHashMap<>(help.subcommands());
+            listed.keySet().retainAll(own);
+            return help.commandList(listed)
+                    + "\nCommands for a running cluster, also in the shell; see 'sluice help COMMAND':\n"
+                    + help.createTextTable(topics);
+        });
+        return root;
     }
 
     /** Runs a command with the argument handling, output escaping and error reporting that all commands share. */
     static int run(CommandLine root, String... args) {
         root.setExpandAtFiles(false)
                 .setTrimQuotes(false)
+                .setHelpFactory(new Spellings())
                 .setColorScheme(CommandLine.Help.defaultColorScheme(CommandLine.Help.Ansi.OFF))
                 .setOut(TerminalWriter.forOutput(root.getOut()))
                 .setErr(TerminalWriter.forErrors(root.getErr()))
@@ -94,7 +150,14 @@ public final class Sluice {
                 .setExecutionExceptionHandler(new Failed())
                 .setParameterExceptionHandler(new WronglyUsed());
         try {
-            int exitCode = root.execute(Arguments.expand(root, Path.of(""), args));
+            String[] words = Arguments.expand(root, Path.of(""), args);
+            if (words.length > 0 && args[0].startsWith("@") && !LazyCommandLine.selectsCommand(Sluice.class, words)) {
+                DirectCommands direct = new DirectCommands(root.getOut(), root.getErr());
+                if (direct.has(words[0])) {
+                    return direct.run(words);
+                }
+            }
+            int exitCode = root.execute(words);
             return StandardOutput.checked(exitCode, root.getOut(), root.getErr());
         } catch (ParameterException e) {
             return new WronglyUsed().handleParseException(e, args);

@@ -29,7 +29,8 @@ public final class EmptyPathCheck implements IExecutionStrategy {
                 if (isPath(argument)
                         && !isDefaultEmpty
                         && argument.originalStringValues().contains("")) {
-                    String name = argument instanceof OptionSpec option ? option.longestName() : argument.paramLabel();
+                    String name =
+                            argument instanceof OptionSpec option ? Spellings.preferred(option) : argument.paramLabel();
                     throw new ParameterException(
                             command.commandSpec().commandLine(),
                             name + " is empty: expected a path, or '.' for the working directory");

@@ -16,19 +16,21 @@ import java.time.format.DateTimeFormatter;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** State shared by the commands of one shell: the client, the current table and the output streams. */
 public final class ShellSession {
     private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss", Locale.ROOT);
 
-    private final SluiceClient client;
     private final PrintWriter out;
     private final PrintWriter err;
     private final boolean jsonAlways;
     private final boolean live;
     private final ZoneId zone;
     private final InterruptSignal interruption = new InterruptSignal();
+    private @Nullable SluiceClient client;
     private String tableInUse = "";
     private long epochInUse;
     /** Kept between commands, so that they all read the epoch of one app. */
@@ -37,11 +39,17 @@ public final class ShellSession {
     private boolean exited;
 
     /**
+     * @param client null if the command's own options name the cluster; see {@link #connect}
      * @param jsonAlways every command prints JSON, as if each had {@code -j}
      * @param live the output is a terminal: lines can be rewritten
      */
     public ShellSession(
-            SluiceClient client, PrintWriter out, PrintWriter err, boolean jsonAlways, boolean live, ZoneId zone) {
+            @Nullable SluiceClient client,
+            PrintWriter out,
+            PrintWriter err,
+            boolean jsonAlways,
+            boolean live,
+            ZoneId zone) {
         this.client = client;
         this.out = TerminalWriter.forOutput(out);
         this.err = TerminalWriter.forErrors(err);
@@ -50,16 +58,24 @@ public final class ShellSession {
         this.zone = zone;
     }
 
+    public void connect(SluiceClient client) {
+        this.client = client;
+    }
+
+    private SluiceClient client() {
+        return Objects.requireNonNull(client, "the session is not connected");
+    }
+
     public AdminClient admin() {
-        return client.admin();
+        return client().admin();
     }
 
     public OperationTracker tracker() {
-        return new OperationTracker(client.admin());
+        return new OperationTracker(client().admin());
     }
 
     public Epochs epochs() {
-        return client.epochs();
+        return client().epochs();
     }
 
     public PrintWriter out() {
@@ -103,6 +119,23 @@ public final class ShellSession {
         epochView = null;
     }
 
+    /** Runs a command on an app, and then restores the selection. The selected app keeps its epoch. */
+    public int runOn(String table, IntSupplier command) {
+        if (table.equals(tableInUse)) {
+            return command.getAsInt();
+        }
+        String selected = tableInUse;
+        long epoch = epochInUse;
+        Table view = epochView;
+        use(table, 0);
+        try {
+            return command.getAsInt();
+        } finally {
+            use(selected, epoch);
+            epochView = view;
+        }
+    }
+
     public long epochInUse() {
         return epochInUse;
     }
@@ -114,14 +147,15 @@ public final class ShellSession {
     /** The name of the table in use. Throws {@link ShellFailure} if there is none. */
     public String requireTableName() {
         if (tableInUse.isEmpty()) {
-            throw new ShellFailure("no app is selected: run 'use <app_name>' ('ls' lists the apps)");
+            throw new ShellFailure(
+                    "no app is selected: run 'use <app_name>' in the shell, or add --app ('ls' lists the apps)");
         }
         return tableInUse;
     }
 
     /** The table in use. Throws {@link ShellFailure} if there is none. */
     public Table table() {
-        Table table = client.table(requireTableName());
+        Table table = client().table(requireTableName());
         if (epochInUse != 0 && epochView == null) {
             epochView = table.atEpoch(epochInUse);
         }

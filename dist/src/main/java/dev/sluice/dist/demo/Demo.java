@@ -249,7 +249,8 @@ final class Demo {
         printLine("");
         printLine("ready meta=%s replica-servers=%s", layout.metaServers(), layout.replicaServers());
         printLine("The cluster keeps running until Ctrl-C. In another terminal:");
-        printLine("  %s", Launcher.command("shell -m " + layout.metaServers().get(0)));
+        printLine(
+                "  %s", Launcher.command("shell --meta " + layout.metaServers().get(0)));
         new CountDownLatch(1).await();
     }
 

@@ -285,7 +285,7 @@ class ShellAdminTest {
     void compactionIsRejectedWhileDisabledAndStartsOnceEnabled() throws Exception {
         assertThat(shell("create compacted -p 1 -r 1").code()).isZero();
         assertThat(shell("query_manual_compaction -a compacted").err())
-                .contains("start_manual_compaction -a compacted");
+                .contains("start_manual_compaction --app compacted");
         Result refused = shell("use compacted; set_app_envs manual_compact.disabled true; start_manual_compaction");
         assertThat(refused.code()).isEqualTo(1);
         assertThat(refused.err()).contains("ERR_OPERATION_DISABLED", "manual_compact.disabled=true: delete it");

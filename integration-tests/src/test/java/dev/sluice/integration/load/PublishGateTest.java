@@ -67,6 +67,15 @@ final class PublishGateTest {
         assertThat(load(1, "sets", 49, "--min-size 50")).contains("only to mode replace");
         assertThat(first("sets")).isEqualTo("100-0");
 
+        assertThat(load(0, "sets", 50, "-m replace --dry-run")).doesNotContain("WARNING");
+        assertThat(load(0, "sets", 49, "-m replace --dry-run --force")).doesNotContain("WARNING");
+        for (String options : List.of("--dry-run", "--hold -w")) {
+            assertThat(load(0, "sets", 49, "-m replace " + options))
+                    .contains("'sluice load' would refuse its set: it has 49 rows, fewer than 50% of the 100 rows");
+        }
+        shell(0, "cancel_bulk_load --app sets");
+        cluster.awaitEnd("sets", BulkLoadStatus.BLS_CANCELED);
+
         admin.setAppEnvs("sets", Map.of(MIN_SIZE, "50"));
         cluster.start("sets", LoadMode.REPLACE);
         assertThat(cluster.awaitEnd("sets", BulkLoadStatus.BLS_FAILED).hint()).contains("of the 100 rows");

@@ -7,6 +7,7 @@ import dev.sluice.common.view.AppListView;
 import dev.sluice.common.view.AppView;
 import dev.sluice.common.view.TextTable;
 import dev.sluice.shell.cli.ExitCodes;
+import dev.sluice.shell.cli.Seconds;
 import dev.sluice.shell.cli.ShellFailure;
 import dev.sluice.shell.session.SessionCommand;
 import dev.sluice.wire.admin.AppInfo;
@@ -21,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -41,26 +43,26 @@ public final class AppCommands {
                 "",
                 "Examples:",
                 "  create orders",
-                "  create orders -p 16 -r 3 -e default_ttl=86400,rocksdb.allow_ingest_behind=true"
+                "  create orders --partitions 16 --env default_ttl=86400 --env rocksdb.allow_ingest_behind=true"
             })
     private static final class Create extends SessionCommand {
         @Parameters(paramLabel = "<app_name>", description = "Name of the app.")
         private String name;
 
         @Option(
-                names = {"-p", "--partition_count"},
+                names = {"-p", "--partitions", "--partition-count", "--partition_count"},
                 defaultValue = "4",
                 description = "Number of partitions; some Pegasus clients need a power of two (default: 4).")
         private int partitionCount;
 
         @Option(
-                names = {"-r", "--replica_count"},
+                names = {"-r", "--replicas", "--replica-count", "--replica_count"},
                 defaultValue = "3",
                 description = "Number of replicas per partition (default: 3).")
         private int replicaCount;
 
         @Option(
-                names = {"-f", "--fail_if_exist"},
+                names = {"-f", "--fail-if-exist", "--fail_if_exist"},
                 description = "Fail if the app already exists, even with the same settings.")
         private boolean failIfExists;
 
@@ -68,21 +70,33 @@ public final class AppCommands {
                 names = {"-e", "--envs"},
                 split = ",",
                 paramLabel = "<key>=<value>",
-                description = "App envs (per-app settings).")
+                description = "Several envs, separated by commas.")
         private Map<String, String> envs = new TreeMap<>();
 
+        @Option(names = "--env", paramLabel = "<key>=<value>", description = "An env of the app. May be repeated.")
+        private Map<String, String> singleEnvs = new TreeMap<>();
+
         @Option(
-                names = {"-w", "--wait_ms"},
-                defaultValue = "60000",
-                description = "How long to wait for the replicas (default: 60000).")
-        private int waitMs;
+                names = "--timeout",
+                converter = Seconds.class,
+                defaultValue = "60s",
+                paramLabel = "<time>",
+                description = "How long to wait for the replicas (default: ${DEFAULT-VALUE}).")
+        private long timeoutS;
+
+        @Option(
+                names = {"-w", "--wait-ms", "--wait_ms"},
+                hidden = true)
+        private @Nullable Integer waitMs;
 
         @Override
         public Integer call() {
             AdminClient admin = session.admin();
-            int appId = admin.createApp(name, partitionCount, replicaCount, envs, failIfExists);
+            Map<String, String> allEnvs = new TreeMap<>(envs);
+            allEnvs.putAll(singleEnvs);
+            int appId = admin.createApp(name, partitionCount, replicaCount, allEnvs, failIfExists);
             PartitionHash.findClientProblem(partitionCount).ifPresent(session::warn);
-            admin.awaitHealthy(name, waitMs);
+            admin.awaitHealthy(name, waitMs == null ? (int) Math.min(1000 * timeoutS, Integer.MAX_VALUE) : waitMs);
             session.printMessage(
                     json,
                     "create app \"" + name + "\" succeed",
@@ -99,14 +113,14 @@ public final class AppCommands {
                 "",
                 "Examples:",
                 "  drop orders",
-                "  drop orders -r 3600"
+                "  drop orders --reserve-seconds 3600"
             })
     private static final class Drop extends SessionCommand {
         @Parameters(paramLabel = "<app_name>", description = "Name of the app.")
         private String name;
 
         @Option(
-                names = {"-r", "--reserve_seconds"},
+                names = {"-r", "--reserve-seconds", "--reserve_seconds"},
                 defaultValue = "0",
                 description = "Seconds until the dropped app expires (default: the cluster's setting).")
         private long reserveSeconds;
@@ -114,7 +128,7 @@ public final class AppCommands {
         @Override
         public Integer call() {
             if (reserveSeconds < 0) {
-                throw new ShellFailure("--reserve_seconds " + reserveSeconds + ": expected 0 or more");
+                throw new ShellFailure("--reserve-seconds " + reserveSeconds + ": expected 0 or more");
             }
             session.admin().dropApp(name, reserveSeconds);
             session.printMessage(json, "drop app \"" + name + "\" succeed");
@@ -124,10 +138,13 @@ public final class AppCommands {
 
     @Command(
             name = "recall",
-            description = "Recovers a dropped app ('ls -a' lists dropped apps).",
+            description = "Recovers a dropped app ('ls --all' lists dropped apps).",
             footer = {"Examples:", "  recall 7", "  recall 7 orders_of_yesterday"})
     private static final class Recall extends SessionCommand {
-        @Parameters(index = "0", paramLabel = "<app_id>", description = "Id of the dropped app, as 'ls -a' shows it.")
+        @Parameters(
+                index = "0",
+                paramLabel = "<app_id>",
+                description = "Id of the dropped app, as 'ls --all' shows it.")
         private int appId;
 
         @Parameters(
@@ -266,13 +283,13 @@ public final class AppCommands {
         private String status;
 
         @Option(
-                names = {"-p", "--app_name_pattern"},
+                names = {"-p", "--app-name-pattern", "--app_name_pattern"},
                 defaultValue = "",
                 description = "List only apps whose name matches this pattern.")
         private String pattern;
 
         @Option(
-                names = {"-m", "--match_type"},
+                names = {"-m", "--match-type", "--match_type"},
                 defaultValue = "anywhere",
                 description = "How the pattern is matched: exact, anywhere, prefix or postfix (default: anywhere).")
         private Match match;

@@ -41,7 +41,7 @@ public final class AppSettingCommands {
     @Command(
             name = "set_replica_count",
             description = "Sets an app's target number of replicas per partition.",
-            footer = {"Replicas are added or removed one at a time.", "", "Example: set_replica_count orders 3"})
+            footer = {"Replicas are added or removed one at a time.", "", "Example: set_replica_count --app orders 3"})
     private static final class SetReplicaCount extends SessionCommand {
         @Parameters(index = "0", paramLabel = "<app_name>", description = "Name of the app.")
         private String name;

@@ -31,9 +31,10 @@ public final class CompactionCommands {
     /** The app option shared by both commands. */
     private static final class AppOption {
         @Option(
-                names = {"-a", "--app_name"},
+                names = {"-a", "--app", "--app-name", "--app_name"},
+                paramLabel = "<app_name>",
                 defaultValue = "",
-                description = "App name (default: the app selected with 'use').")
+                description = "App name (default in the shell: the app selected with 'use').")
         private String name;
 
         private String require(ShellSession session) {
@@ -56,8 +57,8 @@ public final class CompactionCommands {
             printPercent(session, json, end.app(), end.percent());
         } else if (end.percent() < ALL) {
             session.out()
-                    .println("the compaction continues; query_manual_compaction -a " + end.app()
-                            + " --wait shows its progress");
+                    .println("the compaction continues; query_manual_compaction --app " + end.app()
+                            + " --watch shows its progress");
         }
         return end.percent() < ALL ? ExitCodes.FAILED : ExitCodes.DONE;
     }
@@ -70,7 +71,7 @@ public final class CompactionCommands {
     }
 
     private static ShellFailure notStarted(String app) {
-        return new ShellFailure("no manual compaction of app '" + app + "' was started: start_manual_compaction -a "
+        return new ShellFailure("no manual compaction of app '" + app + "' was started: start_manual_compaction --app "
                 + app + " starts a compaction");
     }
 
@@ -85,8 +86,8 @@ public final class CompactionCommands {
                 "is true: 'del_app_envs manual_compact.disabled' allows it again.",
                 "",
                 "Examples:",
-                "  start_manual_compaction -a orders --wait",
-                "  start_manual_compaction -a orders --bottommost --max-running-count 1"
+                "  start_manual_compaction --app orders --watch",
+                "  start_manual_compaction --app orders --bottommost --max-running-count 1"
             })
     private static final class Start extends SessionCommand {
         @Mixin
@@ -129,7 +130,7 @@ public final class CompactionCommands {
         private long triggerTime;
 
         @Option(
-                names = {"-w", "--wait"},
+                names = {"-w", "--watch", "--wait"},
                 description = "Show progress until every replica is compacted.")
         private boolean wait;
 
@@ -148,13 +149,14 @@ public final class CompactionCommands {
     @Command(
             name = "query_manual_compaction",
             description = "Shows the percentage of an app's replicas that have finished the latest manual compaction.",
-            footer = {"A missing replica counts as not compacted.", "", "Example: query_manual_compaction -a orders"})
+            footer = {"A missing replica counts as not compacted.", "", "Example: query_manual_compaction --app orders"
+            })
     private static final class Query extends SessionCommand {
         @Mixin
         private AppOption app;
 
         @Option(
-                names = {"-w", "--wait"},
+                names = {"-w", "--watch", "--wait"},
                 description = "Show progress until every replica is compacted.")
         private boolean wait;
 

@@ -150,7 +150,7 @@ public final class DataCommands {
         private List<String> sortKeys = new ArrayList<>();
 
         @Option(
-                names = {"-n", "--max_count"},
+                names = {"-n", "--limit", "--max-count", "--max_count"},
                 defaultValue = "0",
                 description = "Maximum number of rows (default: the server's limit).")
         private int maxRows;

@@ -21,7 +21,7 @@ public final class EnvCommands {
         return List.of(new Get(), new Set(), new Delete(), new Clear());
     }
 
-    @Command(name = "get_app_envs", description = "Shows the envs (per-app settings) of the current app.")
+    @Command(name = "get_app_envs", description = "Shows the envs (per-app settings) of an app.")
     private static final class Get extends SessionCommand {
         @Override
         public Integer call() {
@@ -34,8 +34,8 @@ public final class EnvCommands {
 
     @Command(
             name = "set_app_envs",
-            description = "Sets envs (per-app settings) of the current app.",
-            footer = {"Example: set_app_envs default_ttl 86400 replica.write_throttling 1000*delay*100"})
+            description = "Sets envs (per-app settings) of an app.",
+            footer = {"Example: set_app_envs --app orders default_ttl 86400 replica.write_throttling 1000*delay*100"})
     private static final class Set extends SessionCommand {
         @Parameters(paramLabel = "<key> <value>", arity = "2..*", description = "Pairs of key and value.")
         private List<String> words;
@@ -57,8 +57,8 @@ public final class EnvCommands {
 
     @Command(
             name = "del_app_envs",
-            description = "Removes the given envs of the current app.",
-            footer = {"Example: del_app_envs default_ttl"})
+            description = "Removes the given envs of an app.",
+            footer = {"Example: del_app_envs --app orders default_ttl"})
     private static final class Delete extends SessionCommand {
         @Parameters(paramLabel = "<key>", arity = "1..*", description = "Names of the envs.")
         private List<String> keys;
@@ -81,8 +81,12 @@ public final class EnvCommands {
 
     @Command(
             name = "clear_app_envs",
-            description = "Removes all envs of the current app, or all envs with a prefix, except the access lists.",
-            footer = {"Examples:", "  clear_app_envs -a", "  clear_app_envs -p replica"})
+            description = "Removes all envs of an app, or all envs with a prefix, except the access lists.",
+            footer = {
+                "Examples:",
+                "  clear_app_envs --app orders --all",
+                "  clear_app_envs --app orders --prefix replica"
+            })
     private static final class Clear extends SessionCommand {
         @ArgGroup(multiplicity = "1")
         private Which which = new Which();
@@ -103,7 +107,7 @@ public final class EnvCommands {
         @Override
         public Integer call() {
             if (!which.all && which.prefix.isEmpty()) {
-                throw new ShellFailure("the prefix is empty: use -a to remove all envs");
+                throw new ShellFailure("the prefix is empty: use --all to remove all envs");
             }
             session.printMessage(
                     json, session.admin().clearAppEnvs(session.requireTableName(), which.all ? "" : which.prefix));

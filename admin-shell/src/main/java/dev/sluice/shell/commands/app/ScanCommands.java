@@ -30,12 +30,12 @@ public final class ScanCommands {
         return List.of(new FullScan(session), new CountData(), new Hash());
     }
 
-    @Command(name = "full_scan", description = "Prints the rows of the current app, one partition at a time.")
+    @Command(name = "full_scan", description = "Prints the rows of an app, one partition at a time.")
     private static final class FullScan implements Callable<Integer> {
         private final ShellSession session;
 
         @Option(
-                names = {"-n", "--max_count"},
+                names = {"-n", "--limit", "--max-count", "--max_count"},
                 defaultValue = "100",
                 description = "Maximum number of rows; -1 for all (default: 100).")
         private long maxRows;
@@ -47,7 +47,7 @@ public final class ScanCommands {
         @Override
         public Integer call() {
             if (maxRows < -1) {
-                throw new ShellFailure("--max_count " + maxRows + ": expected 0 or more, or -1 for all rows");
+                throw new ShellFailure("--limit " + maxRows + ": expected 0 or more, or -1 for all rows");
             }
             long rows = 0;
             try (RowScan scan = session.table().scan(ScanOptions.all())) {
@@ -97,7 +97,7 @@ public final class ScanCommands {
         }
     }
 
-    @Command(name = "hash", description = "Shows a key's hash and its partition in the current app.")
+    @Command(name = "hash", description = "Shows a key's hash and its partition in an app.")
     private static final class Hash extends SessionCommand {
         @Parameters(index = "0", paramLabel = "<hash_key>", description = "Hash key, which selects the partition.")
         private String hashKey;

@@ -36,8 +36,8 @@ import picocli.CommandLine.Option;
             "Fails if a replica is corrupt or could not be scrubbed.",
             "",
             "Examples:",
-            "  scrub -a orders --wait",
-            "  scrub -a orders --status"
+            "  scrub --app orders --watch",
+            "  scrub --app orders --status"
         })
 public final class ScrubCommand extends SessionCommand {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -45,13 +45,14 @@ public final class ScrubCommand extends SessionCommand {
     private static final String INTACT = "intact";
 
     @Option(
-            names = {"-a", "--app_name"},
+            names = {"-a", "--app", "--app-name", "--app_name"},
+            paramLabel = "<app_name>",
             defaultValue = "",
-            description = "App name (default: the app selected with 'use').")
+            description = "App name (default in the shell: the app selected with 'use').")
     private String app;
 
     @Option(
-            names = {"-w", "--wait"},
+            names = {"-w", "--watch", "--wait"},
             description = "Wait until every replica has a result.")
     private boolean wait;
 
@@ -77,7 +78,7 @@ public final class ScrubCommand extends SessionCommand {
         };
         long unfinished = Watch.until(session, json, running, count -> !wait || count == 0, (count, display) -> {});
         if (wait && unfinished > 0) {
-            throw new ShellFailure("the scrub continues; 'scrub -a " + name + " --status --wait' shows its result");
+            throw new ShellFailure("the scrub continues; 'scrub --app " + name + " --status --watch' shows its result");
         }
         TextTable table = TextTable.columns("scrub", "replica", "state", "message");
         results.forEach(each -> table.add(each.gpid() + "@" + each.server(), each.state(), each.message()));

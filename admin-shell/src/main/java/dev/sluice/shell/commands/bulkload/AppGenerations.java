@@ -146,7 +146,7 @@ record AppGenerations(String app, SortedMap<Integer, SortedMap<Long, Generation>
 
     private ShellFailure ambiguousPrevious(String reason) {
         return new ShellFailure("the previous generation of app '" + app + "' is not known: " + reason
-                + "; choose a generation from query_generations and specify it with -g");
+                + "; choose a generation from query_generations and specify it with --generation");
     }
 
     /** Throws {@link ShellFailure} unless every partition retains the generation. */

@@ -32,6 +32,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -39,7 +40,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Bulk load commands, with the same flags and messages as the Pegasus shell. */
+/** Bulk load commands, which also accept the flags and print the messages of the Pegasus shell. */
 public final class LoadCommands {
     private LoadCommands() {}
 
@@ -59,19 +60,20 @@ public final class LoadCommands {
 
     private static final class AppOption {
         @Option(
-                names = {"-a", "--app_name"},
+                names = {"-a", "--app", "--app-name", "--app_name"},
+                paramLabel = "<app_name>",
                 defaultValue = "",
-                description = "App name.")
+                description = "Name of the app.")
         private String name;
 
         private String require() {
-            return required("app_name", name);
+            return required("app_name", "--app", name);
         }
     }
 
-    private static String required(String option, String value) {
+    private static String required(String field, String option, String value) {
         if (value.isEmpty()) {
-            throw new ShellFailure(option + " should not be empty");
+            throw new ShellFailure(field + " should not be empty: specify " + option);
         }
         return value;
     }
@@ -146,7 +148,7 @@ public final class LoadCommands {
             session.print(json, LoadTables.of(end, LoadTables.ALL, false));
         } else if (!end.isEnded() && !isHeld.test(end)) {
             session.out()
-                    .println("the load continues; query_bulk_load_status -a " + end.app()
+                    .println("the load continues; query_bulk_load_status --app " + end.app()
                             + " --watch shows its progress");
         }
         return isHeld.test(end) || (end.isEnded() && end.status() == BulkLoadStatus.BLS_SUCCEED)
@@ -160,25 +162,25 @@ public final class LoadCommands {
         private AppOption app;
 
         @Option(
-                names = {"-c", "--cluster_name"},
+                names = {"-c", "--cluster", "--cluster-name", "--cluster_name"},
                 defaultValue = "",
                 description = "The cluster name in the path of the file set.")
         private String clusterName;
 
         @Option(
-                names = {"-p", "--file_provider_type"},
+                names = {"-p", "--store", "--file-provider-type", "--file_provider_type"},
                 defaultValue = "",
                 description = "Block store: the name of a [block_service.<name>] section.")
         private String provider;
 
         @Option(
-                names = {"-r", "--root_path"},
+                names = {"-r", "--root", "--root-path", "--root_path"},
                 defaultValue = "",
                 description = "Root path of the file set in the block store.")
         private String rootPath;
 
         @Option(
-                names = {"-i", "--ingest_behind"},
+                names = {"-i", "--ingest-behind", "--ingest_behind"},
                 description = "Existing rows take precedence over loaded rows (same as --mode behind).")
         private boolean ingestBehind;
 
@@ -216,13 +218,13 @@ public final class LoadCommands {
         public Integer call() {
             LoadMode chosen = mode();
             if (ingestBehind && chosen == LoadMode.REPLACE) {
-                throw new ShellFailure("--ingest_behind and --mode replace are mutually exclusive");
+                throw new ShellFailure("--ingest-behind and --mode replace are mutually exclusive");
             }
             LoadSource source = new LoadSource(
                     app.require(),
-                    required("cluster_name", clusterName),
-                    required("file_provider_type", provider),
-                    required("root_path", rootPath),
+                    required("cluster_name", "--cluster", clusterName),
+                    required("file_provider_type", "--store", provider),
+                    required("root_path", "--root", rootPath),
                     ingestBehind ? LoadMode.BEHIND : chosen,
                     priority.value());
             ExportCheck check = new ExportCheck().setIfNewer(conditions.isIfNewer());
@@ -233,6 +235,9 @@ public final class LoadCommands {
                         try {
                             Forecast forecast = session.tracker().forecast(source, conditions.conditions(), check);
                             warnIfOlder(forecast.verdict());
+                            if (forecast.verdict().getOrder() != ExportOrder.SERVED) {
+                                findSizeWarning(source).ifPresent(session::warn);
+                            }
                             return forecast.text();
                         } catch (ClientException e) {
                             if (!session.tracker().isStillForecasting(source, e)
@@ -243,8 +248,10 @@ public final class LoadCommands {
                     }
                 });
             }
+            Optional<String> sizeWarning;
             StartedLoad load;
             try {
+                sizeWarning = findSizeWarning(source);
                 load = session.tracker().start(source, conditions.conditions(), check);
             } catch (ClientException e) {
                 return refused(session, json, "start", e);
@@ -256,13 +263,16 @@ public final class LoadCommands {
                 return ExitCodes.DONE;
             }
             warnIfOlder(load.verdict());
+            if (!load.isSizeGuarded()) {
+                sizeWarning.ifPresent(session::warn);
+            }
             if (load.isSizeGuarded() && !watch) {
                 LoadStatus verdict = awaitSizeGuard(load.id());
                 if (verdict.status() == BulkLoadStatus.BLS_FAILED) {
                     return refused(session, json, "start", verdict.error(), verdict.hint());
                 }
                 if (checksSize(verdict)) {
-                    throw new ShellFailure("the load continues; query_bulk_load_status -a " + verdict.app()
+                    throw new ShellFailure("the load continues; query_bulk_load_status --app " + verdict.app()
                             + " --watch shows its progress");
                 }
             }
@@ -270,6 +280,13 @@ public final class LoadCommands {
             return watch
                     ? watch(session, json, load.id(), conditions.conditions().holds())
                     : ExitCodes.DONE;
+        }
+
+        private Optional<String> findSizeWarning(LoadSource source) {
+            return source.mode() == LoadMode.REPLACE
+                            && conditions.minSizePercent().isEmpty()
+                    ? SizeWarning.find(session, source)
+                    : Optional.empty();
         }
 
         private void printStarted(long loadId) {
@@ -286,8 +303,7 @@ public final class LoadCommands {
 
         private void warnIfOlder(ExportVerdict verdict) {
             if (verdict.getOrder() == ExportOrder.OLDER) {
-                session.err().println("WARNING: " + verdict.getMessage());
-                session.err().flush();
+                session.warn(verdict.getMessage());
             }
         }
 
@@ -323,7 +339,7 @@ public final class LoadCommands {
         private AppOption app;
 
         @Option(
-                names = {"-i", "--partition_index"},
+                names = {"-i", "--partition-index", "--partition_index"},
                 defaultValue = "-1",
                 description = "Show only this partition (default: all).")
         private int partitionIndex;
@@ -388,7 +404,7 @@ public final class LoadCommands {
         private AppOption app;
 
         @Option(
-                names = {"-f", "--forced"},
+                names = {"-f", "--force", "--forced"},
                 description = "Accepted for Pegasus compatibility. A published load still cannot be canceled.")
         private boolean forced;
 

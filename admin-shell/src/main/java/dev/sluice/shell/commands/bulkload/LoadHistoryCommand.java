@@ -20,12 +20,13 @@ import picocli.CommandLine.Option;
 @Command(
         name = "load_history",
         description = "Lists an app's last 100 loads, rollbacks and restores, newest first.",
-        footer = {"Example:", "  load_history -a users -n 7"})
+        footer = {"Example:", "  load_history --app users --limit 7"})
 final class LoadHistoryCommand extends SessionCommand {
     @Option(
-            names = {"-a", "--app_name"},
+            names = {"-a", "--app", "--app-name", "--app_name"},
+            paramLabel = "<app_name>",
             required = true,
-            description = "App name.")
+            description = "Name of the app.")
     private String app;
 
     @Option(

@@ -26,7 +26,7 @@ import picocli.CommandLine.Option;
         })
 final class PublishCommand extends SessionCommand {
     @Option(
-            names = {"-a", "--app_name"},
+            names = {"-a", "--app", "--app-name", "--app_name"},
             required = true,
             split = ",",
             paramLabel = "APP",
@@ -72,7 +72,7 @@ final class PublishCommand extends SessionCommand {
                     table.add(end.app(), end.status(), isVisible(end) ? approval.note() : end.hint(), end.loadId()));
             session.print(json, table);
         } else if (!isSettled(ends)) {
-            session.out().println("the publish continues; query_bulk_load_status -a APP --watch shows its progress");
+            session.out().println("the publish continues; query_bulk_load_status --app APP --watch shows its progress");
         }
         return ends.stream().allMatch(PublishCommand::isVisible) ? ExitCodes.DONE : ExitCodes.FAILED;
     }

@@ -86,8 +86,8 @@ public final class CheckpointCommands {
                 "other cluster. The directory may be copied or moved first.",
                 "",
                 "Examples:",
-                "  checkpoint_app users --to /mnt/backups/users --watch",
-                "  checkpoint_app users --to s3://backups/users"
+                "  checkpoint_app --app users --to /mnt/backups/users --watch",
+                "  checkpoint_app --app users --to s3://backups/users"
             })
     private static final class Start extends AppCommand {
         @Option(

@@ -24,7 +24,7 @@ public final class PolicyCommands {
     /** Base class for commands that operate on one policy. */
     private abstract static class PolicyCommand extends SessionCommand {
         @Option(
-                names = {"-p", "--policy_name"},
+                names = {"-p", "--policy-name", "--policy_name"},
                 required = true,
                 description = "Policy name.")
         String policy;
@@ -42,33 +42,33 @@ public final class PolicyCommands {
                     "Adds a backup policy: scheduled checkpoints of several apps, stored in <provider>/<policy_name>.")
     private static final class Add extends PolicyCommand {
         @Option(
-                names = {"-b", "--backup_provider_type"},
+                names = {"-b", "--store", "--backup-provider-type", "--backup_provider_type"},
                 required = true,
                 description = "Block store: the name of a [block_service.<name>] section.")
         private String provider;
 
         @Option(
-                names = {"-a", "--app_ids"},
+                names = {"-a", "--app-ids", "--app_ids"},
                 required = true,
                 split = ",",
                 description = "Ids of the apps to back up.")
         private List<Integer> appIds;
 
         @Option(
-                names = {"-i", "--backup_interval_seconds"},
+                names = {"-i", "--backup-interval-seconds", "--backup_interval_seconds"},
                 required = true,
                 description = "Backup interval in seconds: one day (86400) or a divisor of it.")
         private long intervalSeconds;
 
         @Option(
-                names = {"-s", "--start_time"},
+                names = {"-s", "--start-time", "--start_time"},
                 required = true,
                 paramLabel = "<hh:mm>",
                 description = "Start time, in the time zone of the meta servers.")
         private String startTime;
 
         @Option(
-                names = {"-c", "--backup_history_cnt"},
+                names = {"-c", "--backup-history-count", "--backup-history-cnt", "--backup_history_cnt"},
                 required = true,
                 description = "Number of checkpoints to retain per app.")
         private int historyCount;
@@ -87,29 +87,29 @@ public final class PolicyCommands {
     @Command(name = "modify_backup_policy", description = "Changes a backup policy; omitted settings are unchanged.")
     private static final class Modify extends PolicyCommand {
         @Option(
-                names = {"-a", "--add_app"},
+                names = {"-a", "--add-app", "--add_app"},
                 split = ",",
                 description = "Ids of apps to add.")
         private List<Integer> added = List.of();
 
         @Option(
-                names = {"-r", "--remove_app"},
+                names = {"-r", "--remove-app", "--remove_app"},
                 split = ",",
                 description = "Ids of apps to remove; their checkpoints are kept.")
         private List<Integer> removed = List.of();
 
         @Option(
-                names = {"-i", "--backup_interval_seconds"},
+                names = {"-i", "--backup-interval-seconds", "--backup_interval_seconds"},
                 description = "Backup interval in seconds: one day (86400) or a divisor of it.")
         private @Nullable Long intervalSeconds;
 
         @Option(
-                names = {"-c", "--backup_history_count"},
+                names = {"-c", "--backup-history-count", "--backup_history_count"},
                 description = "Number of checkpoints to retain per app.")
         private @Nullable Integer historyCount;
 
         @Option(
-                names = {"-s", "--start_time"},
+                names = {"-s", "--start-time", "--start_time"},
                 defaultValue = "",
                 paramLabel = "<hh:mm>",
                 description = "Start time, in the policy's time zone.")
@@ -182,14 +182,14 @@ public final class PolicyCommands {
     @Command(name = "query_backup_policy", description = "Shows backup policies and their checkpoints.")
     private static final class Query extends SessionCommand {
         @Option(
-                names = {"-p", "--policy_name"},
+                names = {"-p", "--policy-name", "--policy_name"},
                 required = true,
                 split = ",",
                 description = "Policy names.")
         private List<String> names;
 
         @Option(
-                names = {"-b", "--backup_info_cnt"},
+                names = {"-b", "--backup-info-cnt", "--backup_info_cnt"},
                 defaultValue = "3",
                 description = "Number of checkpoints to show per policy (default: ${DEFAULT-VALUE}).")
         private int count;

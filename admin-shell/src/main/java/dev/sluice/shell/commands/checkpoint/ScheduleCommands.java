@@ -38,9 +38,9 @@ public final class ScheduleCommands {
                 "The newest intact checkpoint and all manual checkpoints are always kept.",
                 "",
                 "Examples:",
-                "  set_checkpoint_schedule users --to s3://backups/users --every 1h --keep 24",
-                "  set_checkpoint_schedule users --at 03:00,15:00 --zone Europe/Berlin",
-                "  set_checkpoint_schedule users --keep 48 --keep-for 7d"
+                "  set_checkpoint_schedule --app users --to s3://backups/users --every 1h --keep 24",
+                "  set_checkpoint_schedule --app users --at 03:00,15:00 --zone Europe/Berlin",
+                "  set_checkpoint_schedule --app users --keep 48 --keep-for 7d"
             })
     private static final class Set extends AppCommand {
         @Option(

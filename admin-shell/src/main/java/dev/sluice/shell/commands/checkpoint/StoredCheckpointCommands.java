@@ -56,7 +56,7 @@ public final class StoredCheckpointCommands {
             },
             footer = {
                 "Examples:",
-                "  checkpoints users",
+                "  checkpoints --app users",
                 "  checkpoints --from s3://backups/users    all apps in this directory"
             })
     private static final class Checkpoints extends SessionCommand {
@@ -144,9 +144,9 @@ public final class StoredCheckpointCommands {
                 "The checkpoint is only read, and can be deleted after the restore has ended.",
                 "",
                 "Examples:",
-                "  restore_app users_copy --from s3://backups/users --watch",
-                "  restore_app users_copy --from /mnt/backups/users --checkpoint 1766000000000",
-                "  restore_app orders --from hdfs://nn:8020/backup/1700000000000/orders_2 --through /mnt/sets"
+                "  restore_app --app users_copy --from s3://backups/users --watch",
+                "  restore_app --app users_copy --from /mnt/backups/users --checkpoint 1766000000000",
+                "  restore_app --app orders --from hdfs://nn:8020/backup/1700000000000/orders_2 --through /mnt/sets"
             })
     private static final class Restore extends AppCommand {
         @Option(
@@ -195,7 +195,7 @@ public final class StoredCheckpointCommands {
         private List<String> storeArgs = List.of();
 
         @Option(
-                names = {"-r", "--replica_count"},
+                names = {"-r", "--replicas", "--replica-count", "--replica_count"},
                 defaultValue = "0",
                 description = "Number of replicas per partition (default: same as the source app).")
         private int replicaCount;
@@ -227,7 +227,8 @@ public final class StoredCheckpointCommands {
                 report.lines().forEach(session.err()::println);
                 session.err().flush();
                 PartitionHash.findClientProblem(table.partitions().size())
-                        .ifPresent(problem -> session.warn(problem + "; 'sluice fileset import -p' changes the count"));
+                        .ifPresent(problem ->
+                                session.warn(problem + "; 'sluice fileset import --partitions' changes the count"));
             }
         }
 
@@ -261,7 +262,7 @@ public final class StoredCheckpointCommands {
         @Override
         public Integer call() {
             if (replicaCount < 0) {
-                throw new ShellFailure("--replica_count " + replicaCount + ": expected 1 or more");
+                throw new ShellFailure("--replicas " + replicaCount + ": expected 1 or more");
             }
             String from = ServerPath.of(directory);
             if (through != null) {
@@ -277,7 +278,7 @@ public final class StoredCheckpointCommands {
             }
             session.printMessage(
                     json,
-                    "app '" + app + "' is being restored; 'query_bulk_load_status -a " + app
+                    "app '" + app + "' is being restored; 'query_bulk_load_status --app " + app
                             + " --watch' shows the progress",
                     Map.of("app_id", load.appId(), "app_name", app));
             return ExitCodes.DONE;

@@ -13,7 +13,7 @@ final class AppAndServerOptions {
     private ReplicaServerSelector servers;
 
     @Option(
-            names = {"-a", "--app_name"},
+            names = {"-a", "--app", "--app-name", "--app_name"},
             defaultValue = "",
             paramLabel = "<app>",
             description = "Show only this app's replicas, and omit servers that have none (default: all apps).")

@@ -29,7 +29,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Commands that show the cluster and its nodes, and get or set the meta function level. */
+/** Commands that show the cluster and its nodes, and get or set the meta level. */
 public final class ClusterCommands {
     private ClusterCommands() {}
 
@@ -159,7 +159,7 @@ public final class ClusterCommands {
         }
     }
 
-    /** The meta function level, which controls whether the leader repairs and balances automatically. */
+    /** The meta level, which controls whether the leader repairs and balances automatically. */
     enum Level {
         STOPPED,
         BLIND,

@@ -7,6 +7,7 @@ import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.net.HostNames;
 import dev.sluice.shell.cli.ExitCodes;
+import dev.sluice.shell.cli.Seconds;
 import dev.sluice.shell.cli.ShellFailure;
 import dev.sluice.shell.session.SessionCommand;
 import dev.sluice.shell.session.Watch;
@@ -123,8 +124,8 @@ public final class MaintenanceCommands {
             footer = {
                 "Examples:",
                 "  safe_to_stop 10.0.0.4:34801",
-                "  safe_to_stop 10.0.0.1:34601 --wait 600",
-                "  safe_to_stop --rack r2 --wait 600"
+                "  safe_to_stop 10.0.0.1:34601 --timeout 10m",
+                "  safe_to_stop --rack r2 --timeout 10m"
             })
     private static final class SafeToStop extends SessionCommand {
         /** The errors of an election and of a restarting server. */
@@ -144,11 +145,12 @@ public final class MaintenanceCommands {
         private @Nullable List<String> racks;
 
         @Option(
-                names = "--wait",
-                paramLabel = "<seconds>",
+                names = {"--timeout", "--wait"},
+                converter = Seconds.class,
+                paramLabel = "<time>",
                 defaultValue = "0",
                 description = "Wait up to this long for the stop to become safe (default: 0).")
-        private int waitSeconds;
+        private long waitSeconds;
 
         @Override
         public Integer call() {
@@ -160,7 +162,7 @@ public final class MaintenanceCommands {
                 throw new ShellFailure("name at least one server as host:port, or a rack with --rack");
             }
             if (waitSeconds < 0) {
-                throw new ShellFailure("invalid --wait " + waitSeconds + ": expected 0 or more seconds");
+                throw new ShellFailure("invalid --timeout " + waitSeconds + ": expected 0 or more seconds");
             }
             long untilNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(waitSeconds);
             Predicate<StopSafety> isEnded = safety -> safety.isSafe() || System.nanoTime() - untilNs >= 0;

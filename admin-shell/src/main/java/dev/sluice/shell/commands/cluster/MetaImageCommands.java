@@ -5,6 +5,7 @@ import dev.sluice.common.command.JsonText;
 import dev.sluice.common.net.HostNames;
 import dev.sluice.common.view.TextTable;
 import dev.sluice.shell.cli.ExitCodes;
+import dev.sluice.shell.cli.Seconds;
 import dev.sluice.shell.cli.ShellFailure;
 import dev.sluice.shell.display.DisplayFormats;
 import dev.sluice.shell.session.SessionCommand;
@@ -69,11 +70,12 @@ public final class MetaImageCommands {
         private String root;
 
         @Option(
-                names = {"-t", "--timeout_s"},
-                defaultValue = "300",
-                paramLabel = "<seconds>",
+                names = {"-t", "--timeout", "--timeout-s", "--timeout_s"},
+                converter = Seconds.class,
+                paramLabel = "<time>",
+                defaultValue = "5m",
                 description = "Stop waiting after this time (default: ${DEFAULT-VALUE}).")
-        private int timeoutS;
+        private long timeoutS;
 
         @Override
         public Integer call() {

@@ -9,6 +9,7 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.net.HostNames;
 import dev.sluice.common.view.TextTable;
 import dev.sluice.shell.cli.ExitCodes;
+import dev.sluice.shell.cli.Seconds;
 import dev.sluice.shell.cli.ShellFailure;
 import dev.sluice.shell.session.JsonOption;
 import dev.sluice.shell.session.SessionCommand;
@@ -74,11 +75,12 @@ public final class MetaMemberCommands {
         private JsonOption json;
 
         @Option(
-                names = {"-t", "--timeout_s"},
-                defaultValue = "300",
-                paramLabel = "<seconds>",
+                names = {"-t", "--timeout", "--timeout-s", "--timeout_s"},
+                converter = Seconds.class,
+                paramLabel = "<time>",
+                defaultValue = "5m",
                 description = "Stop waiting after this time (default: ${DEFAULT-VALUE}).")
-        private int timeoutS;
+        private long timeoutS;
 
         /** Resends the command to the current leader until the change completes, and returns the leader's final message. */
         private String repeatUntilDone(ShellSession session, String command, HostPort server) {

@@ -9,6 +9,7 @@ import dev.sluice.common.net.HostNames;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.view.TextTable;
 import dev.sluice.shell.cli.ExitCodes;
+import dev.sluice.shell.cli.Seconds;
 import dev.sluice.shell.cli.ShellFailure;
 import dev.sluice.shell.session.SessionCommand;
 import dev.sluice.wire.admin.BalancerRequestType;
@@ -184,7 +185,7 @@ public final class OperationCommands {
         private String scope;
 
         @Option(
-                names = {"-a", "--auto_diagnose"},
+                names = {"-a", "--auto-diagnose", "--auto_diagnose"},
                 description = "Make the most up-to-date live replica the only member of each partition. Writes that"
                         + " exist only on the unavailable nodes are lost.")
         private boolean assign;
@@ -278,31 +279,33 @@ public final class OperationCommands {
         private static final long AGAIN_MS = 1_000;
 
         @Option(
-                names = {"-s", "--node_list"},
+                names = {"-s", "--node", "--node-list", "--node_list"},
                 split = ",",
                 paramLabel = NODE,
                 description = "Addresses of the replica servers.")
         private List<String> listed = new ArrayList<>();
 
         @Option(
-                names = {"-f", "--node_list_file"},
+                names = {"-f", "--node-list-file", "--node_list_file"},
                 paramLabel = "<file>",
                 description = "A file with one replica server address per line.")
         private @Nullable Path file;
 
         @Option(
-                names = {"-w", "--wait_seconds"},
-                defaultValue = "100",
+                names = {"-w", "--timeout", "--wait-seconds", "--wait_seconds"},
+                converter = Seconds.class,
+                paramLabel = "<time>",
+                defaultValue = "100s",
                 description = "How long to wait for all replica servers (default: ${DEFAULT-VALUE}).")
-        private int waitSeconds;
+        private long waitSeconds;
 
         @Option(
-                names = {"-b", "--skip_bad_nodes"},
+                names = {"-b", "--skip-bad-nodes", "--skip_bad_nodes"},
                 description = "Skip unreachable nodes.")
         private boolean skipBadNodes;
 
         @Option(
-                names = {"-l", "--skip_lost_partitions"},
+                names = {"-l", "--skip-lost-partitions", "--skip_lost_partitions"},
                 description = "Recreate partitions that have no surviving replica as empty partitions.")
         private boolean skipLostPartitions;
 
@@ -312,14 +315,16 @@ public final class OperationCommands {
                 description = "Use the newest intact meta backup here (default: meta_backup_root).")
         private @Nullable String backup;
 
-        @Option(names = "--no_backup", description = "Use no meta backup, even if meta_backup_root is set.")
+        @Option(
+                names = {"--no-backup", "--no_backup"},
+                description = "Use no meta backup, even if meta_backup_root is set.")
         private boolean noBackup;
 
         @Override
         public Integer call() throws InterruptedException {
             List<HostPort> nodes = nodes();
             if (backup != null && (noBackup || backup.isEmpty())) {
-                throw new ShellFailure("specify either --backup with a directory, file or URI, or --no_backup");
+                throw new ShellFailure("specify either --backup with a directory, file or URI, or --no-backup");
             }
             String place = noBackup ? "" : backup;
             Operations operations = session.admin().operations();
@@ -361,7 +366,7 @@ public final class OperationCommands {
                     .map(OperationCommands::node)
                     .toList();
             if (nodes.isEmpty()) {
-                throw new ShellFailure("specify the replica servers with -s or -f");
+                throw new ShellFailure("specify the replica servers with --node or --node-list-file");
             }
             return nodes;
         }

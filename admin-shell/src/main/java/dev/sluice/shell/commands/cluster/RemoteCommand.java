@@ -8,6 +8,7 @@ import dev.sluice.common.command.JsonText;
 import dev.sluice.common.net.HostNames;
 import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.shell.cli.ShellFailure;
+import dev.sluice.shell.session.SessionCommand;
 import dev.sluice.shell.session.ShellSession;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -15,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine;
@@ -32,8 +32,8 @@ public final class RemoteCommand {
 
     private RemoteCommand() {}
 
-    public static List<Object> all(ShellSession session) {
-        return List.of(new Run(session), new Info(session), new Stat(session), new FlushLog(session));
+    public static List<Object> all() {
+        return List.of(new Run(), new Info(), new Stat(), new FlushLog());
     }
 
     /** Passes options that follow the remote command's name to that command instead of parsing them. */
@@ -47,13 +47,13 @@ public final class RemoteCommand {
     /** Options that select the target servers. */
     private static final class Targets {
         @Option(
-                names = {"-t", "--node_type"},
+                names = {"-t", "--node-type", "--node_type"},
                 defaultValue = "all",
                 description = "Server type: all, meta-server or replica-server (default: all).")
         private String type;
 
         @Option(
-                names = {"-l", "--node_list"},
+                names = {"-l", "--node", "--node-list", "--node_list"},
                 defaultValue = "",
                 paramLabel = "<host:port,...>",
                 description = "Select servers by address instead of by type.")
@@ -90,13 +90,11 @@ public final class RemoteCommand {
             description = "Runs a remote command on servers; the remote command 'help' lists the available commands.",
             footer = {
                 "Examples:",
-                "  remote_command -t replica-server help",
-                "  remote_command -t replica-server replica.max-concurrent-bulk-load-downloading-count 2",
-                "  remote_command -l 127.0.0.1:34801 config.get max_concurrent_bulk_load_downloading_count"
+                "  remote_command --node-type replica-server help",
+                "  remote_command --node-type replica-server replica.max-concurrent-bulk-load-downloading-count 2",
+                "  remote_command --node 127.0.0.1:34801 config.get max_concurrent_bulk_load_downloading_count"
             })
-    private static final class Run implements Callable<Integer> {
-        private final ShellSession session;
-
+    private static final class Run extends SessionCommand {
         @Mixin
         private Targets targets;
 
@@ -110,10 +108,6 @@ public final class RemoteCommand {
                 description = "Arguments of the remote command.")
         private List<String> arguments = new ArrayList<>();
 
-        Run(ShellSession session) {
-            this.session = session;
-        }
-
         @Override
         public Integer call() {
             return run(session, targets, command, arguments);
@@ -121,15 +115,9 @@ public final class RemoteCommand {
     }
 
     @Command(name = "server_info", description = "Shows the version and start time of the servers.")
-    private static final class Info implements Callable<Integer> {
-        private final ShellSession session;
-
+    private static final class Info extends SessionCommand {
         @Mixin
         private Targets targets;
-
-        Info(ShellSession session) {
-            this.session = session;
-        }
 
         @Override
         public Integer call() {
@@ -140,16 +128,10 @@ public final class RemoteCommand {
     @Command(
             name = "server_stat",
             description = "Shows the metrics of the servers.",
-            footer = "Example: server_stat -t replica-server")
-    private static final class Stat implements Callable<Integer> {
-        private final ShellSession session;
-
+            footer = "Example: server_stat --node-type replica-server")
+    private static final class Stat extends SessionCommand {
         @Mixin
         private Targets targets;
-
-        Stat(ShellSession session) {
-            this.session = session;
-        }
 
         @Override
         public Integer call() {
@@ -158,15 +140,9 @@ public final class RemoteCommand {
     }
 
     @Command(name = "flush_log", description = "Flushes the servers' log output to disk.")
-    private static final class FlushLog implements Callable<Integer> {
-        private final ShellSession session;
-
+    private static final class FlushLog extends SessionCommand {
         @Mixin
         private Targets targets;
-
-        FlushLog(ShellSession session) {
-            this.session = session;
-        }
 
         @Override
         public Integer call() {

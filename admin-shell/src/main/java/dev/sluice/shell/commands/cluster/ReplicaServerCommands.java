@@ -28,7 +28,7 @@ public final class ReplicaServerCommands {
     @Command(
             name = "disk_capacity",
             description = "Shows the data directories of replica servers, with their replica counts.",
-            footer = {"Examples:", "  disk_capacity", "  disk_capacity -n 10.0.0.1:34801 -a orders"})
+            footer = {"Examples:", "  disk_capacity", "  disk_capacity --node 10.0.0.1:34801 --app orders"})
     private static final class DiskCapacity extends SessionCommand {
         @Mixin
         private AppAndServerOptions servers;
@@ -50,8 +50,8 @@ public final class ReplicaServerCommands {
                 "Includes replicas that are not members; 'app <app_name> -d' shows the members.",
                 "",
                 "Examples:",
-                "  query_replica_info -a orders",
-                "  query_replica_info -n 10.0.0.1:34801 -d"
+                "  query_replica_info --app orders",
+                "  query_replica_info --node 10.0.0.1:34801 -d"
             })
     private static final class QueryReplicaInfo extends SessionCommand {
         @Mixin
@@ -101,7 +101,7 @@ public final class ReplicaServerCommands {
                 "",
                 "Examples:",
                 "  query_replica_decree -g 1.0",
-                "  query_replica_decree -g 1.0 -n 10.0.0.1:34801"
+                "  query_replica_decree -g 1.0 --node 10.0.0.1:34801"
             })
     private static final class QueryReplicaDecree extends SessionCommand {
         @Mixin
