@@ -98,8 +98,9 @@ final class ManualTest {
     }
 
     @Test
-    void theReadmeLinksToEveryPage() throws IOException {
+    void theReadmeOrTheIndexLinksToEveryPage() throws IOException {
         Set<String> links = all(LINK, Files.readString(PROJECT.resolve("README.md")));
+        all(LINK, page("reference/index.md")).forEach(link -> links.add("docs/reference/" + link));
         try (var files = Files.walk(MANUAL)) {
             assertThat(files.map(file -> PROJECT.relativize(file).toString()).filter(file -> file.endsWith(".md")))
                     .isSubsetOf(links);

@@ -20,6 +20,8 @@ import java.security.KeyPairGenerator;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import picocli.CommandLine;
@@ -37,6 +39,9 @@ final class GuideTerminal {
             Pattern.compile("(?<=[\\s='\"])(/[a-z]|[\\w-]+\\.(csv|tsv|jsonl|parquet|pem)\\b)");
     private static final Pattern OTHER_ADDRESS =
             Pattern.compile("://|(?<![\\w.])(?!127\\.0\\.0\\.1:34[68]01)[\\w.]+:\\d{4,5}\\b");
+
+    private static final Map<String, CommandLine> COMMANDS =
+            Sluice.allCommands().getSubcommands();
 
     private final OneboxLayout onebox;
     private final Path shared;
@@ -83,26 +88,27 @@ final class GuideTerminal {
                         + "/" + path.group().replaceFirst("^/", "")))
                 .replace("127.0.0.1:34601", onebox.metaServers().get(0).toString())
                 .replace("127.0.0.1:34801", onebox.replicaServers().get(0).toString())
+                .replace(" docs/", " ../docs/")
                 .replace(SAMPLE_EPOCH, epoch)
                 .replace(SAMPLE_PUBLIC_KEY, publicKey);
     }
 
     private String sluice(List<String> words) {
         List<String> arguments = new ArrayList<>(words);
-        assertThat(arguments.get(0))
-                .as("%s: only these commands are confined to the onebox", words)
-                .isIn("shell", "load", "fileset", "image", "version");
-        if (arguments.get(0).equals("load")) {
+        CommandLine command = Objects.requireNonNull(COMMANDS.get(words.get(0)), words.get(0));
+        if (command.getCommandSpec().optionsMap().containsKey("--tls-trusted")) {
             arguments.add(1, "--meta=" + onebox.metaServers().get(0));
+        } else {
+            assertThat(words.get(0))
+                    .as("%s: only clients and these commands are confined to the onebox", words)
+                    .isIn("fileset", "image", "version");
         }
         if (arguments.get(0).equals("shell")) {
             assertThat(arguments).as("an interactive shell cannot run here").contains("-c");
-            arguments.add(1, "--meta=" + onebox.metaServers().get(0));
         }
         StringWriter output = new StringWriter();
         PrintWriter writer = new PrintWriter(output);
-        int code =
-                new CommandLine(Sluice.class).setOut(writer).setErr(writer).execute(arguments.toArray(String[]::new));
+        int code = Sluice.run(writer, writer, arguments.toArray(String[]::new));
         assertThat(code)
                 .as("exit code of %s, which printed:%n%s", words, output)
                 .isZero();

@@ -16,6 +16,7 @@ import dev.sluice.meta.MetaOptions;
 import dev.sluice.redis.GatewayOptions;
 import dev.sluice.replica.ReplicaOptions;
 import dev.sluice.shell.ShellSyntax;
+import dev.sluice.shell.cli.Spellings;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -40,6 +41,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -58,10 +60,10 @@ final class GuidesTest {
             "its exit code depends on the machine",
             "10\\.0\\.0\\.\\d|host\\d:",
             "needs other machines",
-            "(s3a?|hdfs)://|-p hdfs",
+            "(s3a?|hdfs)://",
             "needs S3 or HDFS",
-            "\\.parquet",
-            "needs the Parquet plugin",
+            "(?<!docs/users)\\.parquet",
+            "needs the reader's own file",
             "fileset import",
             "needs a Pegasus backup",
             "--as-of|--keep-writes",
@@ -87,19 +89,19 @@ final class GuidesTest {
 
     /** What a guide assumes to have happened before the command that contains the key. */
     private static final Map<String, String> BEFORE = Map.of(
-            "pause_bulk_load -a users",
+            "pause_bulk_load --app users",
             shell(NO_SLOTS + "; start_bulk_load -a users -c onebox -p local_service -r /tmp/sets"),
-            "clear_bulk_load -a users",
+            "clear_bulk_load --app users",
             shell(SLOTS),
-            "cancel_bulk_load -a users_copy",
+            "cancel_bulk_load --app users_copy",
             shell(NO_SLOTS + "; drop users_copy; restore_app users_copy --from /tmp/backups/users"),
             "checkpoints --from /tmp/backups/users",
             shell(SLOTS + "; drop users"),
             "fileset diff /data/old",
             BUILD + "-p 8 --root /data/old",
-            "restore_app orders --from /data/sets",
+            "restore_app --app orders --from /data/sets",
             BUILD + "-p 8 --root /data/sets",
-            "create orders -p 8",
+            "create orders --partitions 8",
             shell("drop orders"),
             "sed -i",
             BUILD + "-p 8 --root /data/sets --cluster c1 --app-id 77");
@@ -209,9 +211,8 @@ final class GuidesTest {
 
     private static void parse(String line) {
         List<String> words = Guide.words(line.replaceFirst("^.*?sluice (?!sluice)", ""));
-        ParseResult command = new CommandLine(Sluice.class)
-                .parseArgs(words.toArray(String[]::new))
-                .subcommand();
+        ParseResult command =
+                Sluice.allCommands().parseArgs(words.toArray(String[]::new)).subcommand();
         if (command.commandSpec().name().equals("shell")) {
             command.matchedOptionValue("-c", List.<String>of()).forEach(syntax::parse);
         }
@@ -233,12 +234,33 @@ final class GuidesTest {
                         assertThat(lines).anyMatch(Pattern.compile(pattern).asPredicate()));
     }
 
+    @Test
+    void guidesUseThePreferredSpellings() throws IOException {
+        Map<String, CommandLine> commands = Sluice.allCommands().getSubcommands();
+        for (Guide guide : Guide.all()) {
+            List<String> lines = new ArrayList<>(guide.spans());
+            guide.blocks("", "shell").forEach(block -> block.lines().forEach(lines::add));
+            for (String line : lines) {
+                List<String> words = Guide.words(line.replaceFirst("^.*?sluice ", ""));
+                CommandLine command = words.isEmpty() ? null : commands.get(words.get(0));
+                for (String word : words) {
+                    OptionSpec option = command == null
+                            ? null
+                            : command.getCommandSpec().optionsMap().get(word);
+                    if (option != null) {
+                        assertThat(word).as("%s: %s", guide, line).isIn(Spellings.shown(option));
+                    }
+                }
+            }
+        }
+    }
+
     /** A command in a sentence is often incomplete, so only its options are checked. */
     @Test
     void commandsInSentencesHaveTheirOptions() throws IOException {
         Map<String, CommandSpec> commands = new HashMap<>();
         syntax.byTopic().values().forEach(topic -> topic.forEach(command -> commands.put(command.name(), command)));
-        CommandSpec root = new CommandLine(Sluice.class).getCommandSpec();
+        CommandSpec root = Sluice.allCommands().getCommandSpec();
         root.subcommands().forEach((name, command) -> commands.put(name, command.getCommandSpec()));
         List<String> checked = new ArrayList<>();
         for (Guide guide : Guide.all()) {

@@ -10,7 +10,6 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.client.ClientOptions;
 import dev.sluice.client.SluiceClient;
 import dev.sluice.common.HostPort;
-import dev.sluice.common.config.ConfigSchema;
 import dev.sluice.common.config.Option;
 import dev.sluice.common.metrics.MetricEntity;
 import dev.sluice.common.metrics.Metrics;
@@ -33,7 +32,6 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -47,10 +45,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
-import picocli.CommandLine.Help;
-import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 
 /**
  * Generates the pages of {@code docs/reference} from the code and from running servers, and compares them with the files. {@code
@@ -102,28 +97,27 @@ final class ReferenceTest {
         CommandSpec root = new CommandLine(Sluice.class).getCommandSpec();
         ReferencePage page = new ReferencePage(
                 "Commands of bin/sluice",
-                "Every command accepts `--help`. The commands inside `sluice shell` have [their own page](shell.md).\n"
+                "Every command accepts `--help`. The shell's commands, such as `sluice ls`, have [their own page](shell.md).\n"
                         + "An argument `@FILE` stands for the words in `FILE`, unless it is itself a file's name. `--option=@text` is never expanded.");
         page.markdown("```\n" + String.join("\n", root.usageMessage().footer()).strip() + "\n```");
-        addSubcommands(page, root, 2);
+        new CommandSections(page).addSubcommands(root, 2);
         page.check("commands.md");
-    }
-
-    private static void addSubcommands(ReferencePage page, CommandSpec parent, int level) {
-        for (CommandLine command : new LinkedHashSet<>(parent.subcommands().values())) {
-            addCommand(page, command.getCommandSpec(), level);
-            addSubcommands(page, command.getCommandSpec(), level + 1);
-        }
     }
 
     @Test
     void shellCommands() throws IOException {
         ShellSyntax syntax = new ShellSyntax(client);
         ReferencePage page = new ReferencePage("Shell commands", """
-                Run these commands in [`sluice shell`](commands.md#sluice-shell), interactively or with `-c`.
-                Commands separated by `;` stop at the first failure. `help COMMAND` prints the same text as this page.
-                A quoted word is text, even if it begins with `-` or contains `;` or `#`. Outside JSON, control characters are printed escaped.
+                Run a command directly, as in `sluice rollback_bulk_load --app users`, or in [`sluice shell`](commands.md#sluice-shell), which also has `use` and `exit`.
+                [`sluice completion`](commands.md#sluice-completion) sets up tab completion.
+
+                - Run directly, a command also takes `--help` and the shell's `--meta`, `--tls-…` and `--timeout-ms`. Put `--` before keys or values that begin with `-`.
+                - `--app NAME` can replace a leading `<app_name>`. In the shell, commands on rows, envs, compactions and scrubs default to the app of `use`.
+                - `-j` or `--json` prints JSON, except in `full_scan`. Outside JSON, control characters are printed escaped.
+                - Command names may have hyphens. Pegasus' option names, such as `--app_name` and `--partition_count`, work too.
+                - In the shell, commands separated by `;` stop at the first failure. A quoted word is text, even if it begins with `-` or contains `;` or `#`.
                 """);
+        CommandSections sections = new CommandSections(page);
         List<String> grouped = new ArrayList<>();
         page.markdown(syntax.byTopic().entrySet().stream()
                 .map(topic -> topic.getValue().stream()
@@ -133,55 +127,12 @@ final class ReferenceTest {
         syntax.byTopic().forEach((topic, commands) -> {
             page.heading(2, topic);
             for (CommandSpec command : commands) {
-                addCommand(page, command, 3);
+                sections.addShellCommand(command);
                 grouped.addAll(command.names());
             }
         });
         assertThat(grouped).as("commands that have a topic").containsExactlyInAnyOrderElementsOf(syntax.names());
         page.check("shell.md");
-    }
-
-    private static void addCommand(ReferencePage page, CommandSpec command, int level) {
-        if (command.usageMessage().hidden()) {
-            return;
-        }
-        page.heading(level, command.qualifiedName().strip());
-        page.description(formatted(
-                command.usageMessage().header(), command.usageMessage().description()));
-        if (command.aliases().length > 0) {
-            page.markdown("Also named " + code(String.join("`, `", command.aliases())) + ".");
-        }
-        String synopsis = new Help(command, Help.defaultColorScheme(Help.Ansi.OFF)).synopsis(0);
-        page.markdown("```\n" + synopsis.strip().replaceAll("\\s+", " ") + "\n```");
-        List<ArgSpec> arguments = new ArrayList<>(command.positionalParameters());
-        command.options().stream()
-                .filter(option -> !option.usageHelp() && !option.versionHelp())
-                .forEach(arguments::add);
-        arguments.removeIf(ArgSpec::hidden);
-        if (!arguments.isEmpty()) {
-            page.table("argument");
-            arguments.forEach(argument -> page.row(formatted(argument.description()), code(label(argument))));
-        }
-        String footer = formatted(command.usageMessage().footer());
-        if (!footer.isBlank()) {
-            page.markdown("```\n" + footer + "\n```");
-        }
-    }
-
-    private static String label(ArgSpec argument) {
-        if (argument instanceof OptionSpec option) {
-            return String.join(", ", option.names()) + (option.arity().max() > 0 ? " " + option.paramLabel() : "");
-        }
-        return argument.paramLabel();
-    }
-
-    /** Joins the lines of help texts, which picocli treats as format strings. */
-    private static String formatted(String[]... texts) {
-        List<String> lines = new ArrayList<>();
-        for (String[] text : texts) {
-            lines.addAll(List.of(text));
-        }
-        return String.join("\n", lines).replace("%n", "\n").replace("%%", "%").strip();
     }
 
     @Test
@@ -191,15 +142,21 @@ final class ReferenceTest {
                 Change a *mutable* option at run time with the [remote command](remote-commands.md) `config.set NAME VALUE`, or the
                 [HTTP route](http.md) `/updateConfig?NAME=VALUE`. The change applies to one server, until it restarts.
                 """);
-        addOptions(page, "Meta server", MetaOptions.schema());
-        addOptions(page, "Replica server", ReplicaOptions.schema());
-        addOptions(page, "Redis gateway", GatewayOptions.schema());
+        List<Option<?>> ofMeta = new ArrayList<>(MetaOptions.schema().options());
+        List<Option<?>> ofReplica = new ArrayList<>(ReplicaOptions.schema().options());
+        List<Option<?>> shared = ofMeta.stream().filter(ofReplica::contains).toList();
+        ofMeta.removeAll(shared);
+        ofReplica.removeAll(shared);
+        addOptions(page, "Meta and replica servers", shared);
+        addOptions(page, "Meta server", ofMeta);
+        addOptions(page, "Replica server", ofReplica);
+        addOptions(page, "Redis gateway", List.copyOf(GatewayOptions.schema().options()));
         page.check("options.md");
     }
 
-    private static void addOptions(ReferencePage page, String server, ConfigSchema schema) {
+    private static void addOptions(ReferencePage page, String server, List<Option<?>> all) {
         page.heading(2, server);
-        schema.options().stream()
+        all.stream()
                 .collect(Collectors.groupingBy(Option::section, LinkedHashMap::new, Collectors.toList()))
                 .forEach((section, options) -> {
                     page.heading(3, code("[" + section + "]")).table("option", "default", "values");
@@ -217,8 +174,8 @@ final class ReferenceTest {
     @Test
     void appEnvs() throws IOException {
         ReferencePage page = new ReferencePage("App envs", """
-                An env is a setting of one app. Set it with `create -e NAME=VALUE`, or at run time with [`set_app_envs`](shell.md#set_app_envs).
-                `set_app_envs` refuses an unknown env; `create -e` stores it, as Pegasus does.
+                An env is a setting of one app. Set it with `create --env NAME=VALUE`, or at run time with [`set_app_envs`](shell.md#set_app_envs).
+                `set_app_envs` refuses an unknown env; `create --env` stores it, as Pegasus does.
                 """);
         page.table("env", "values");
         AppEnvs.descriptions().forEach(env -> page.row(env.doc(), code(env.name()), escaped(env.expected())));
@@ -275,7 +232,7 @@ final class ReferenceTest {
     @Test
     void remoteCommands() throws IOException {
         ReferencePage page = new ReferencePage("Remote commands", """
-                Send a remote command with the shell's [`remote_command`](shell.md#remote_command), such as `remote_command -t replica-server server-info`.
+                Send a remote command with the shell's [`remote_command`](shell.md#remote_command), such as `remote_command --node-type replica-server server-info`.
                 A setting applies only to the server that received it, until that server restarts. Without a value, the command shows the setting.
                 """);
         byServer(remoteHelp(meta), remoteHelp(replica)).forEach((servers, commands) -> {

@@ -1,0 +1,132 @@
+package dev.sluice.dist.manual;
+
+import static dev.sluice.dist.manual.ReferencePage.code;
+
+import dev.sluice.shell.cli.Spellings;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+
+/** Writes a section for each command to a reference page. What several commands share is described once. */
+final class CommandSections {
+    /** The shell page's introduction describes these. */
+    private static final Set<String> COMMON_IN_SHELL = Set.of(
+            "Print JSON.",
+            "Name of the app.",
+            "Alternative to <app_name>.",
+            "App name (default in the shell: the app selected with 'use').");
+
+    private final ReferencePage page;
+    private final Map<String, String> firstCommandByRow = new HashMap<>();
+    private final Set<String> footers = new HashSet<>();
+
+    CommandSections(ReferencePage page) {
+        this.page = page;
+    }
+
+    void addSubcommands(CommandSpec parent, int level) {
+        for (CommandLine command : new LinkedHashSet<>(parent.subcommands().values())) {
+            add(command.getCommandSpec(), level, Set.of());
+            addSubcommands(command.getCommandSpec(), level + 1);
+        }
+    }
+
+    void addShellCommand(CommandSpec command) {
+        add(command, 3, COMMON_IN_SHELL);
+    }
+
+    private void add(CommandSpec command, int level, Set<String> common) {
+        if (command.usageMessage().hidden()) {
+            return;
+        }
+        String name = command.qualifiedName().strip();
+        page.heading(level, name);
+        page.description(formatted(command.usageMessage().description()));
+        if (command.aliases().length > 0) {
+            page.markdown("Also named " + code(String.join("`, `", command.aliases())) + ".");
+        }
+        List<ArgSpec> arguments = new ArrayList<>(command.positionalParameters());
+        command.options().stream()
+                .filter(option -> !option.usageHelp() && !option.versionHelp())
+                .forEach(arguments::add);
+        arguments.removeIf(argument -> argument.hidden() || common.contains(formatted(argument.description())));
+        page.markdown(code(name + synopsis(command, arguments)));
+        addArguments(name, arguments);
+        String footer = formatted(command.usageMessage().footer());
+        if (!footer.isBlank() && footers.add(footer)) {
+            page.markdown("```\n" + footer + "\n```");
+        }
+    }
+
+    /** Spells out what is required, and {@code --app} where no table lists it. */
+    private static String synopsis(CommandSpec command, List<ArgSpec> listed) {
+        StringBuilder text = new StringBuilder();
+        boolean hasAppParameter = command.positionalParameters().stream()
+                .anyMatch(parameter -> parameter.paramLabel().equals("<app_name>"));
+        boolean hasMore = false;
+        for (OptionSpec option : command.options()) {
+            boolean isApp = Spellings.preferred(option).equals("--app") && !hasAppParameter && !listed.contains(option);
+            if (isApp || (option.required() && option.group() == null)) {
+                text.append(' ').append(Spellings.preferred(option)).append(' ').append(option.paramLabel());
+            } else {
+                hasMore |= listed.contains(option);
+            }
+        }
+        text.append(hasMore ? " [options]" : "");
+        for (ArgSpec parameter : command.positionalParameters()) {
+            String label = parameter.paramLabel() + (parameter.isMultiValue() ? "..." : "");
+            text.append(' ').append(parameter.arity().min() == 0 ? "[" + label + "]" : label);
+        }
+        return text + (command.subcommands().isEmpty() ? "" : " COMMAND");
+    }
+
+    private void addArguments(String command, List<ArgSpec> arguments) {
+        Map<String, List<ArgSpec>> byFirstCommand = new LinkedHashMap<>();
+        for (ArgSpec argument : arguments) {
+            String first = firstCommandByRow.computeIfAbsent(
+                    label(argument) + formatted(argument.description()), row -> command);
+            byFirstCommand.computeIfAbsent(first, unused -> new ArrayList<>()).add(argument);
+        }
+        // A link is no better than the single row that it would replace.
+        byFirstCommand
+                .entrySet()
+                .removeIf(group ->
+                        group.getKey().equals(command) || group.getValue().size() == 1);
+        List<ArgSpec> rows = new ArrayList<>(arguments);
+        byFirstCommand.values().forEach(rows::removeAll);
+        if (!rows.isEmpty()) {
+            page.table("argument");
+            rows.forEach(argument -> page.row(formatted(argument.description()), code(label(argument))));
+        }
+        byFirstCommand.forEach((first, shared) -> page.markdown(shared.stream()
+                .map(argument -> code(
+                        argument instanceof OptionSpec option ? Spellings.preferred(option) : argument.paramLabel()))
+                .collect(
+                        Collectors.joining(", ", "As in [`" + first + "`](#" + first.replace(' ', '-') + "): ", "."))));
+    }
+
+    private static String label(ArgSpec argument) {
+        if (argument instanceof OptionSpec option) {
+            String more = option.splitRegex().isEmpty() ? "..." : ",...";
+            return String.join(", ", Spellings.shown(option))
+                    + (option.arity().max() > 0 ? " " + option.paramLabel() : "")
+                    + (option.isMultiValue() ? more : "");
+        }
+        return argument.paramLabel();
+    }
+
+    /** Joins the lines of a help text, which picocli treats as format strings. */
+    private static String formatted(String[] lines) {
+        return String.join("\n", lines).replace("%n", "\n").replace("%%", "%").strip();
+    }
+}
