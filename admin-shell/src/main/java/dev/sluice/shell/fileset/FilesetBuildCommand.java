@@ -92,7 +92,7 @@ final class FilesetBuildCommand implements Callable<Integer> {
         PrintWriter err = spec.commandLine().getErr();
         long startMs = new SystemClock().nowMs();
         BuildOptions options = options();
-        FileSetBuilder builder = builder(set, options);
+        FileSetBuilder builder = input.configure(builder(set, options));
         return InterruptibleCommand.run(err, STOPPED_MESSAGE, (stop, line) -> {
             try (RemoteInputs remote = new RemoteInputs(place.storeArgs(), arguments.temporaryDirectory(), stop);
                     RowSource rows = arguments.open(input, remote)) {

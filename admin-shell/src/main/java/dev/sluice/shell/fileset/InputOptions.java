@@ -6,6 +6,7 @@ import dev.sluice.bulkload.build.RowFormat;
 import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.bulkload.input.RowReaders;
 import dev.sluice.bulkload.input.remote.StoreFileSystem;
+import dev.sluice.bulkload.write.FileSetBuilder;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
@@ -29,7 +30,7 @@ public final class InputOptions {
             arity = "1..*",
             paramLabel = "<file>",
             description =
-                    "Input files or directories, local or s3://… or hdfs://…, optionally compressed (.gz, .zst, .bz2, .xz). '-' reads standard input"
+                    "Input files or directories, local or s3://… or hdfs://… (with * in the last part), optionally compressed (.gz, .zst, .bz2, .xz). '-' reads standard input"
                             + " and requires --format.")
     private List<Path> inputs;
 
@@ -86,6 +87,20 @@ public final class InputOptions {
     private @Nullable String hashKey;
 
     @Option(
+            names = "--key",
+            paramLabel = "<template>",
+            description =
+                    "Hash key from text and columns in braces, such as '{id}:profile'; replaces --hash-key. Values are not escaped; {{ and }} are literal braces.")
+    private @Nullable String keyTemplate;
+
+    @Option(
+            names = "--duplicates",
+            paramLabel = "refuse|allow",
+            description =
+                    "Fail if two rows have the same key, or keep the last (default: refuse for lake tables, otherwise allow).")
+    private @Nullable String duplicates;
+
+    @Option(
             names = "--sort-key",
             paramLabel = "<column>",
             description = "Sort key column (default: sort_key, if present).")
@@ -102,7 +117,7 @@ public final class InputOptions {
             paramLabel = "<columns>",
             description =
                     "Store each of these comma-separated columns as a row, with its name as the sort key; replaces --sort-key and --value."
-                            + " * selects all columns except the hash key, the expiry and the delete flag. A null stores no row.")
+                            + " * selects all columns except the hash key, the expiry and the delete flag; 'id,*' adds id. A null stores no row.")
     private @Nullable String fields;
 
     @Option(
@@ -152,6 +167,11 @@ public final class InputOptions {
         return RowReaders.openAll(inputs, known, options, mayBeEmpty, badRows);
     }
 
+    /** Applies {@code --duplicates}. Without it, the kind of input decides. */
+    public FileSetBuilder configure(FileSetBuilder builder) {
+        return duplicates == null ? builder : builder.refusingDuplicates(duplicates.equals("refuse"));
+    }
+
     public List<Path> paths() {
         return inputs;
     }
@@ -185,7 +205,10 @@ public final class InputOptions {
         }
         List<Path> withoutFormat = new ArrayList<>();
         for (Path input : inputs) {
-            if (!Files.isDirectory(input) && !RowReaders.hasFormatInName(input) && !RowReaders.isParquet(input)) {
+            if (!Files.isDirectory(input)
+                    && !RowReaders.hasFormatInName(input)
+                    && !RowReaders.isParquet(input)
+                    && !RowReaders.isExportMetadata(input)) {
                 withoutFormat.add(input);
             }
         }
@@ -197,10 +220,20 @@ public final class InputOptions {
     }
 
     private ReadOptions readOptions() {
+        if (duplicates != null && !List.of("refuse", "allow").contains(duplicates)) {
+            throw new IllegalArgumentException("--duplicates=" + duplicates + ": expected refuse or allow");
+        }
         if (delete != null && delete.isEmpty()) {
             throw new IllegalArgumentException("--delete is empty, expected a column");
         }
         Columns columns = Columns.chosen(hashKey, sortKey, value, ttl).withDelete(delete == null ? "" : delete);
+        if (keyTemplate != null) {
+            if (hashKey != null) {
+                throw new IllegalArgumentException(
+                        "--key cannot be combined with --hash-key: name the columns in the template");
+            }
+            columns = columns.withKeyTemplate(keyTemplate);
+        }
         if (fields != null) {
             if (value != null) {
                 throw new IllegalArgumentException("--fields cannot be combined with --value: each field is a value");

@@ -6,6 +6,7 @@ import dev.sluice.bulkload.store.BlockStoreException;
 import dev.sluice.bulkload.store.Patience;
 import dev.sluice.bulkload.store.StorePath;
 import dev.sluice.bulkload.work.StopSignal;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -52,6 +53,10 @@ public final class RemoteInputs implements AutoCloseable {
         }
         Path input = files.getPath("/" + path);
         StoreFileSystem.willLookUp(input);
+        if (path.matches(".*\\*.*/.*") && Files.notExists(input)) {
+            throw new IllegalArgumentException(
+                    place + ": does not exist, and * is a wildcard only in the last part of a path");
+        }
         return input;
     }
 

@@ -31,6 +31,11 @@ record FingerprintedRows(RowSource rows, Fingerprint fingerprint) implements Row
     }
 
     @Override
+    public boolean isOrdered() {
+        return rows.isOrdered();
+    }
+
+    @Override
     public long line() {
         return rows.line();
     }

@@ -27,6 +27,7 @@ final class RowInput implements LoadInput {
     private static final int PARTITIONS_MIN = 4;
     private static final int PARTITIONS_MAX = 1024;
 
+    private final InputOptions input;
     private final BuildArguments arguments;
     private final boolean isChangesOnly;
     private final LoadMode mode;
@@ -49,6 +50,7 @@ final class RowInput implements LoadInput {
             Fingerprint rowOptions,
             RunConsole terminal)
             throws IOException {
+        this.input = input;
         this.arguments = arguments;
         this.isChangesOnly = isChangesOnly;
         this.mode = mode;
@@ -89,7 +91,7 @@ final class RowInput implements LoadInput {
             throws BuildException, SourceException, IOException, StoppedException {
         long startMs = new SystemClock().wallMs();
         Fingerprint streamed = new Fingerprint(List.of());
-        FileSetBuilder builder = writer.builder(partitionsMin, isChangesOnly, mode);
+        FileSetBuilder builder = input.configure(writer.builder(partitionsMin, isChangesOnly, mode));
         BuildResult result = arguments.build(
                 choosesPartitions ? builder.addingPartitions(BYTES_PER_PARTITION, PARTITIONS_MAX) : builder,
                 fingerprinter == null ? new FingerprintedRows(rows, streamed) : rows,

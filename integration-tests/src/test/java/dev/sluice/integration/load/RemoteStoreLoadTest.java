@@ -141,6 +141,8 @@ class RemoteStoreLoadTest {
         String runs = root + "/sluice-load/" + store.list(root + "/sluice-load").get(0) + "/parts";
         List<Integer> loads = new ArrayList<>();
         for (String city : List.of("Rome", "Rome", "Bern")) {
+            // A wildcard that selects the same files is the same input.
+            load.set(0, loads.isEmpty() ? input.get(0) : input.get(0).replace("s3://", "s3a://") + "day=*");
             store.take(Files.writeString(local, "{\"id\":2,\"city\":\"" + city + "\"}\n"), "export/day=2/part-0.json");
             assertThat(new CommandLine(new LoadCommand()).execute(load.toArray(String[]::new)))
                     .isZero();

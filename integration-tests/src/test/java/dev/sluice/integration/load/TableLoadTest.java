@@ -11,6 +11,7 @@ import dev.sluice.integration.redis.TestGateway;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -38,6 +39,42 @@ class TableLoadTest extends LoadCommandFixture {
             assertThat(redis.call("HGETALL", app + ":2").texts()).containsExactly("own", "mine");
             assertThat(redis.call("HGETALL", app + ":11").texts()).containsExactly("age", "6", "city", "Bern");
         }
+    }
+
+    @Test
+    void aKeyTemplateServesTheKeysOfReadersAndRefusedDuplicatesChangeNothing() throws IOException {
+        String duplicated = "id,city,age\n42,Rome,\n7,Bern,5\n42,,4\n";
+        assertThat(loadKeyed(duplicated, "{id}:profile", "refuse").exits(1).err())
+                .contains("'42:profile'");
+        assertAppIsMissing();
+        long first = loadKeyed(duplicated, "{id}:profile", "allow").loadId();
+        forgetReport();
+        assertThat(loadKeyed(duplicated, "{id}:profile", "allow").loadId()).isEqualTo(first);
+        forgetReport();
+        List<Path> before = files(".sst");
+
+        loadKeyed(duplicated, "{id}:profile", "refuse").exits(1);
+
+        assertThat(files(".sst")).isEqualTo(before);
+        assertThat(client.admin().loadHistory(app)).hasSize(1);
+        try (TestGateway gateway = TestGateway.start(onebox.layout().metaServers());
+                RespClient redis = new RespClient(gateway.port())) {
+            assertThat(redis.call("HGETALL", app + ":42:profile").texts()).containsExactly("age", "4", "id", "42");
+            assertThat(loadKeyed(duplicated, "{{{id}}}:x", "allow").loadId()).isNotEqualTo(first);
+            assertThat(redis.call("HGETALL", app + ":{42}:x").texts()).containsExactly("age", "4", "id", "42");
+            assertThat(redis.ask("EXISTS", app + ":42:profile")).isEqualTo(":0");
+        }
+    }
+
+    private Run loadKeyed(String text, String key, String duplicates) throws IOException {
+        return load(
+                Files.writeString(directory.resolve("a.csv"), text).toString(),
+                "--key=" + key,
+                "--duplicates=" + duplicates,
+                "--fields=id,*",
+                "--mode=replace",
+                "--changes-only",
+                "--partitions=2");
     }
 
     @Test

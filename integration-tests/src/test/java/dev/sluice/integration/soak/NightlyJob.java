@@ -290,7 +290,10 @@ final class NightlyJob {
                 arguments.add("--delete=gone");
             }
             if (has(Trait.FIELDS)) {
-                arguments.add("--fields=*");
+                arguments.addAll(List.of("--key={hash_key}", "--fields=*"));
+            }
+            if (rows.deletes().isEmpty()) {
+                arguments.add("--duplicates=refuse");
             }
             if (has(Trait.HOLD)) {
                 arguments.add("--hold");

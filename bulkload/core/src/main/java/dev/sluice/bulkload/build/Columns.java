@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param isExpireAtRequired if false, an input need not have this column
  * @param delete the column that marks a row as the delete of its key; if empty, there are no deletes
  * @param fields replaces {@code sortKey} and {@code value} unless it is empty: see {@link #withFields}
+ * @param hasKeyTemplate true if {@code hashKey} is a template: see {@link #withKeyTemplate}
  */
 public record Columns(
         String hashKey,
@@ -29,7 +30,8 @@ public record Columns(
         String expireAt,
         boolean isExpireAtRequired,
         String delete,
-        String fields) {
+        String fields,
+        boolean hasKeyTemplate) {
     /** The column name that selects the entire input row. */
     public static final String WHOLE_ROW = "*";
 
@@ -41,6 +43,9 @@ public record Columns(
             new Columns("hash_key", "sort_key", "value", "ttl", false, false, EXPORTED_EXPIRE_AT, false);
 
     public Columns {
+        if (hasKeyTemplate) {
+            var unused = KeyTemplate.parse(hashKey);
+        }
         if (hashKey.isEmpty() || (value.isEmpty() && fields.isEmpty())) {
             throw new IllegalArgumentException("the hash key column and the value column are required");
         }
@@ -58,6 +63,32 @@ public record Columns(
         if (isTtlRequired && isExpireAtRequired && !ttlSeconds.isEmpty() && !expireAt.isEmpty()) {
             throw new IllegalArgumentException("--ttl and --expire-at cannot be combined: a row has one expiry");
         }
+    }
+
+    /** Creates a mapping without a key template. */
+    public Columns(
+            String hashKey,
+            String sortKey,
+            String value,
+            String ttlSeconds,
+            boolean isSortKeyRequired,
+            boolean isTtlRequired,
+            String expireAt,
+            boolean isExpireAtRequired,
+            String delete,
+            String fields) {
+        this(
+                hashKey,
+                sortKey,
+                value,
+                ttlSeconds,
+                isSortKeyRequired,
+                isTtlRequired,
+                expireAt,
+                isExpireAtRequired,
+                delete,
+                fields,
+                false);
     }
 
     /** Creates a mapping that stores one row per record. */
@@ -140,7 +171,8 @@ public record Columns(
                 column,
                 !column.isEmpty(),
                 delete,
-                fields);
+                fields,
+                hasKeyTemplate);
     }
 
     /** Returns this mapping with a required column that marks deletes. */
@@ -155,13 +187,14 @@ public record Columns(
                 expireAt,
                 isExpireAtRequired,
                 column,
-                fields);
+                fields,
+                hasKeyTemplate);
     }
 
     /**
      * Returns this mapping with one row per column, whose name is the sort key. A null stores no row.
      *
-     * @param list comma-separated columns, or {@value #WHOLE_ROW} for all except those of the hash key, the expiry and the delete flag
+     * @param list comma-separated columns; {@value #WHOLE_ROW} adds all others except those of the hash key, the expiry and the delete flag
      */
     public Columns withFields(String list) {
         if (list.isEmpty()) {
@@ -177,21 +210,43 @@ public record Columns(
                 expireAt,
                 isExpireAtRequired,
                 delete,
-                list);
+                list,
+                hasKeyTemplate);
+    }
+
+    /**
+     * Returns this mapping with a hash key of literal text and columns in braces, such as <code>{id}:profile</code>. Values are not
+     * escaped, and a doubled brace is literal.
+     */
+    public Columns withKeyTemplate(String template) {
+        return new Columns(
+                template,
+                sortKey,
+                value,
+                ttlSeconds,
+                isSortKeyRequired,
+                isTtlRequired,
+                expireAt,
+                isExpireAtRequired,
+                delete,
+                fields,
+                true);
     }
 
     public boolean hasAllFields() {
-        return fields.equals(WHOLE_ROW);
+        return fields.contains(WHOLE_ROW) && split(fields).contains(WHOLE_ROW);
     }
 
-    /** The columns that {@code fields} names; empty if it selects all. */
+    /** The columns that {@code fields} names, without those that {@value #WHOLE_ROW} adds. */
     public List<String> listedFields() {
-        return fields.isEmpty() || hasAllFields() ? List.of() : split(fields);
+        return fields.isEmpty() || fields.equals(WHOLE_ROW)
+                ? List.of()
+                : split(fields).stream().filter(name -> !name.equals(WHOLE_ROW)).toList();
     }
 
     /** The columns of the hash key, for an input that has no column named {@code hashKey}. */
     public List<String> hashKeyParts() {
-        return split(hashKey);
+        return hasKeyTemplate ? KeyTemplate.parse(hashKey).columns() : split(hashKey);
     }
 
     /** Splits a comma-separated list of columns. A backslash makes a comma part of a name. */

@@ -57,6 +57,12 @@ public final class RecordEncoder {
         }
     }
 
+    void addVerbatim(byte[] text, int from, int count) {
+        reserve(count);
+        System.arraycopy(text, from, bytes, length, count);
+        length += count;
+    }
+
     public void addField(byte[] name, byte @Nullable [] value) {
         addField(name, value, 0, value == null ? 0 : value.length);
     }

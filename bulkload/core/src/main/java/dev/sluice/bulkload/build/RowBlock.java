@@ -25,7 +25,7 @@ public final class RowBlock {
 
     private final @Nullable ValueFile file;
     private final int partitionCount;
-    final SurprisingKeys surprisingKeys = new SurprisingKeys();
+    private final SurprisingKeys surprisingKeys = new SurprisingKeys();
     private byte[] bytes;
     private int used;
     private int[] offsets = new int[FIRST_ROWS];
@@ -143,6 +143,10 @@ public final class RowBlock {
     /** The rows, in the layout of {@link RowBytes}. */
     public byte[] bytes() {
         return bytes;
+    }
+
+    public SurprisingKeys surprisingKeys() {
+        return surprisingKeys;
     }
 
     public int rows() {

@@ -24,6 +24,11 @@ public interface RowSource extends AutoCloseable {
         return Optional.empty();
     }
 
+    /** False if the order of the rows means nothing, so that no row of a duplicate key is the last. A wrapper must forward this method. */
+    default boolean isOrdered() {
+        return true;
+    }
+
     /** The 1-based line on which the last row started. */
     long line();
 

@@ -36,7 +36,7 @@ public final class SurprisingKeys {
         }
     }
 
-    /** Examines a key that is a single column. */
+    /** Examines a key that is a single column, or a column of a key template. */
     public void addColumn(byte[] text, int from, int length) {
         if (asFloat == null && isWholeFloat(text, from, from + length)) {
             asFloat = show(text, from, length);
@@ -44,7 +44,7 @@ public final class SurprisingKeys {
     }
 
     public void addAll(RowBlock block) {
-        SurprisingKeys later = block.surprisingKeys;
+        SurprisingKeys later = block.surprisingKeys();
         asFloat = asFloat == null ? later.asFloat : asFloat;
         withFloatPart = withFloatPart == null ? later.withFloatPart : withFloatPart;
         withEscape = withEscape == null ? later.withEscape : withEscape;

@@ -46,12 +46,12 @@ public record StorePlace(BlockStore store, String path) implements AutoCloseable
                 PatientStore.open(type, type.serviceOf(uri, BlockService.joinEscaped(args))), uri.getPath());
     }
 
-    /** Throws {@link IllegalArgumentException} if the text is not the URI of a directory. */
+    /** Throws {@link IllegalArgumentException} if the text is not the URI of a directory. Hadoop's {@code s3a} becomes {@code s3}. */
     public static URI parseUri(String text) {
         URI uri;
         try {
             // Servers take a location literally, so a space must work without encoding here too.
-            uri = new URI(text.replace(" ", "%20"));
+            uri = new URI(text.replace(" ", "%20").replaceFirst("^s3a://", "s3://"));
         } catch (URISyntaxException e) {
             // Omit the URI from the message, because it may contain a password.
             throw new IllegalArgumentException("invalid URI at character " + e.getIndex() + ": " + e.getReason());

@@ -2,6 +2,7 @@ package dev.sluice.bulkload.write;
 
 import dev.sluice.bulkload.build.RowBlock;
 import dev.sluice.bulkload.build.RowBytes;
+import dev.sluice.bulkload.rows.DuplicateKeys;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.data.PartitionHash;
 import java.io.IOException;
@@ -21,6 +22,7 @@ final class BuildSorter implements AutoCloseable {
     private final long bytesMax;
     private final PartitionGrowth growth;
     private final PartitionWorkers workers;
+    private final DuplicateKeys duplicateKeys;
     private final SortedRuns runs;
     private final LongAdder duplicates = new LongAdder();
     private int partitionCount;
@@ -39,13 +41,15 @@ final class BuildSorter implements AutoCloseable {
             int partitionCount,
             PartitionGrowth growth,
             PartitionWorkers workers,
-            Path directory) {
+            Path directory,
+            DuplicateKeys duplicateKeys) {
         this.plan = plan;
         this.bytesMax = bytesMax;
         this.partitionCount = partitionCount;
         this.growth = growth;
         this.workers = workers;
-        this.runs = new SortedRuns(directory, plan.runBufferBytes(), workers);
+        this.duplicateKeys = duplicateKeys;
+        this.runs = new SortedRuns(directory, plan.runBufferBytes(), workers, duplicateKeys);
         this.buffer = newBuffer(1);
     }
 
@@ -95,7 +99,12 @@ final class BuildSorter implements AutoCloseable {
 
     /** Opens the sorted rows of a partition, after the input has ended. One thread may use each partition. */
     RowSlices rows(int partition) throws IOException {
-        return runs.isEmpty() ? sorted(buffer, partition, partitionCount) : runs.slices(partition, partitionCount);
+        if (runs.isEmpty()) {
+            return sorted(buffer, partition, partitionCount);
+        }
+        // A large build fails at once, rather than after hours with more examples.
+        duplicateKeys.requireNone();
+        return runs.slices(partition, partitionCount);
     }
 
     /** The duplicates that were dropped, except by the cursors. */
@@ -164,11 +173,12 @@ final class BuildSorter implements AutoCloseable {
             spill.buffer.release();
             spilledPerRowByte = (double) runs.bytes() / Math.max(1, spill.rowBytes);
             spill = null;
+            duplicateKeys.requireNone();
         }
     }
 
     private RowSlices sorted(SortBuffer rows, int partition, int count) throws IOException {
-        duplicates.add(rows.sort(partition, workers.helpers(count)));
+        duplicates.add(rows.sort(partition, workers.helpers(count), duplicateKeys));
         return rows.cursor(partition);
     }
 

@@ -22,6 +22,7 @@ import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.fileset.Manifest;
 import dev.sluice.bulkload.fileset.SetSignature;
 import dev.sluice.bulkload.fileset.SstFile;
+import dev.sluice.bulkload.rows.DuplicateKeys;
 import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.store.FileSetSource;
@@ -62,8 +63,10 @@ public final class FileSetBuilder {
     private final MemoryPlan plan;
     private final PartitionGrowth growth;
     private final Optional<FileSetLocation> previous;
-    private final boolean deletesNulls;
+    private final RowRules rules;
     private final FileHandling handling;
+
+    private record RowRules(boolean deletesNulls, Optional<Boolean> refusesDuplicates) {}
 
     public FileSetBuilder(BlockStore store, FileSetLocation location, BuildOptions options) {
         this(
@@ -72,7 +75,7 @@ public final class FileSetBuilder {
                 options,
                 new PartitionGrowth(Long.MAX_VALUE, options.info().partitionCount()),
                 Optional.empty(),
-                true,
+                new RowRules(true, Optional.empty()),
                 FileHandling.DEFAULTS);
     }
 
@@ -82,10 +85,10 @@ public final class FileSetBuilder {
             BuildOptions options,
             PartitionGrowth growth,
             Optional<FileSetLocation> previous,
-            boolean deletesNulls,
+            RowRules rules,
             FileHandling handling) {
         this.handling = handling;
-        this.deletesNulls = deletesNulls;
+        this.rules = rules;
         this.previous = previous;
         this.store = store;
         this.location = location;
@@ -99,12 +102,28 @@ public final class FileSetBuilder {
      * may be at this builder's location. If it is missing or unfit, the set is a full one, and {@link BuildResult#fullReason} says why.
      */
     public FileSetBuilder changesOnly(FileSetLocation previousSet) {
-        return new FileSetBuilder(store, location, options, growth, Optional.of(previousSet), deletesNulls, handling);
+        return new FileSetBuilder(store, location, options, growth, Optional.of(previousSet), rules, handling);
     }
 
     /** Returns a builder that writes no deletes for the null fields of entities. Only a load of mode {@code merge} needs them. */
     public FileSetBuilder withoutNullDeletes() {
-        return new FileSetBuilder(store, location, options, growth, previous, false, handling);
+        return new FileSetBuilder(
+                store, location, options, growth, previous, new RowRules(false, rules.refusesDuplicates), handling);
+    }
+
+    /**
+     * Returns a builder that fails with an {@link IOException} if two rows or entities have the same key, or one that keeps the last. By
+     * default, duplicates are refused only if the source is not {@linkplain RowSource#isOrdered ordered}.
+     */
+    public FileSetBuilder refusingDuplicates(boolean refuses) {
+        return new FileSetBuilder(
+                store,
+                location,
+                options,
+                growth,
+                previous,
+                new RowRules(rules.deletesNulls, Optional.of(refuses)),
+                handling);
     }
 
     /**
@@ -118,7 +137,7 @@ public final class FileSetBuilder {
                 options,
                 growth,
                 previous,
-                deletesNulls,
+                rules,
                 new FileHandling(handling.hasMd5(), handling.isSynced(), listener));
     }
 
@@ -133,7 +152,7 @@ public final class FileSetBuilder {
                 options,
                 growth,
                 previous,
-                deletesNulls,
+                rules,
                 new FileHandling(false, handling.isSynced(), handling.onStored()));
     }
 
@@ -148,7 +167,7 @@ public final class FileSetBuilder {
                 options,
                 growth,
                 previous,
-                deletesNulls,
+                rules,
                 new FileHandling(handling.hasMd5(), false, handling.onStored()));
     }
 
@@ -164,7 +183,7 @@ public final class FileSetBuilder {
                 options,
                 new PartitionGrowth(partitionBytes, first * Integer.highestOneBit(Math.max(1, countMax / first))),
                 previous,
-                deletesNulls,
+                rules,
                 handling);
     }
 
@@ -212,7 +231,10 @@ public final class FileSetBuilder {
                     new PartitionWorkers(workers, options.threads(), stop),
                     new BuildProgressTracker(listener),
                     badRowListener,
-                    pageBytes);
+                    pageBytes,
+                    rules.refusesDuplicates.orElse(!rows.isOrdered())
+                            ? DuplicateKeys.refused("--duplicates=allow")
+                            : DuplicateKeys.ALLOWED);
             try (BuildSorter ignored = build.sorter) {
                 BuildResult result = build.run(rows);
                 isComplete = true;
@@ -258,6 +280,7 @@ public final class FileSetBuilder {
         private final Path temporary;
         private final ExecutorService parsers;
         private final PartitionWorkers workers;
+        private final DuplicateKeys duplicateKeys;
         private final StopSignal stop;
         private final BuildProgressTracker meter;
         private final BadRowListener badRowListener;
@@ -277,14 +300,22 @@ public final class FileSetBuilder {
                 PartitionWorkers workers,
                 BuildProgressTracker meter,
                 BadRowListener badRowListener,
-                long pageBytes) {
+                long pageBytes,
+                DuplicateKeys duplicateKeys) {
             this.pageMemory = new PageMemory(pageBytes);
             this.sorter = new BuildSorter(
-                    plan, plan.sortBytesMax() - pageBytes, options.info().partitionCount(), growth, workers, temporary);
+                    plan,
+                    plan.sortBytesMax() - pageBytes,
+                    options.info().partitionCount(),
+                    growth,
+                    workers,
+                    temporary,
+                    duplicateKeys);
             this.set = set;
             this.parsers = parsers;
             this.temporary = temporary;
             this.workers = workers;
+            this.duplicateKeys = duplicateKeys;
             this.stop = workers.stop();
             this.meter = meter;
             this.badRowListener = badRowListener;
@@ -319,6 +350,7 @@ public final class FileSetBuilder {
             BuildResult result =
                     writeAll(rows.fieldNames().map(RecordEncoder::allNull).orElse(null));
             sorter.requireSameFiles();
+            duplicateKeys.requireNone();
             set.commit(signedInfo(result.manifests()), result.manifests());
             meter.onPhase(Phase.DONE);
             return result;
@@ -480,7 +512,7 @@ public final class FileSetBuilder {
 
         private RowSlices sortedRows(int partition, byte @Nullable [] deletedEntity) throws IOException {
             RowSlices rows = sorter.rows(partition);
-            return deletedEntity == null ? rows : new EntityRows(rows, deletedEntity, deletesNulls);
+            return deletedEntity == null ? rows : new EntityRows(rows, deletedEntity, rules.deletesNulls);
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.sluice.bulkload.write;
 
 import dev.sluice.bulkload.build.RowBytes;
+import dev.sluice.bulkload.rows.DuplicateKeys;
 import dev.sluice.bulkload.work.Futures;
 import java.io.IOException;
 import java.util.Arrays;
@@ -17,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * misses the cache, and only the misses of a plain loop over rows overlap.
  */
 final class KeySort {
-    private static final long DROPPED = -1;
+    /** The bit that marks the reference of a duplicate. */
+    private static final long DROPPED = Long.MIN_VALUE;
 
     private static final int ROWS_TOUCHED = 128;
     private static final int ROWS_OF_HELPER_MIN = 1024;
@@ -49,20 +51,25 @@ final class KeySort {
      * @param rows each holds a block index in its high half and an offset in its low half
      * @param helpers idle threads, if there are any
      */
-    static int sort(byte[][] blocks, long[] rows, int count, @Nullable Executor helpers) throws IOException {
+    static int sort(byte[][] blocks, long[] rows, int count, @Nullable Executor helpers, DuplicateKeys duplicates)
+            throws IOException {
         Queue<Future<?>> forks = new ConcurrentLinkedQueue<>();
         new KeySort(blocks, rows, new long[count], helpers, forks).sort(0, count, 0);
         for (Future<?> fork = forks.poll(); fork != null; fork = forks.poll()) {
             Futures.await(fork);
         }
-        return dropDuplicates(rows, count);
+        return dropDuplicates(blocks, rows, count, duplicates);
     }
 
-    private static int dropDuplicates(long[] rows, int count) {
+    private static int dropDuplicates(byte[][] blocks, long[] rows, int count, DuplicateKeys duplicates) {
         int kept = 0;
         for (int i = 0; i < count; i++) {
-            if (rows[i] != DROPPED) {
+            if ((rows[i] & DROPPED) == 0) {
                 rows[kept++] = rows[i];
+            } else {
+                byte[] block = blocks[(int) ((rows[i] & ~DROPPED) >>> Integer.SIZE)];
+                int offset = (int) rows[i];
+                duplicates.add(block, offset + RowBytes.LENGTHS_BYTES, RowBytes.keyLength(block, offset));
             }
         }
         return kept;
@@ -211,7 +218,7 @@ final class KeySort {
         for (int i = from + 1; i < to; i++) {
             if (words[i] == words[i - 1]) {
                 rows[i] = Math.max(rows[i], rows[i - 1]);
-                rows[i - 1] = DROPPED;
+                rows[i - 1] |= DROPPED;
             }
         }
     }

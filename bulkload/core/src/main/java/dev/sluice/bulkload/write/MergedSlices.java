@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.write;
 
+import dev.sluice.bulkload.rows.DuplicateKeys;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -8,6 +9,7 @@ import java.util.List;
 final class MergedSlices extends RowSlices {
     private final RowSlices[] inputs;
     private final boolean[] hasEnded;
+    private final DuplicateKeys duplicateKeys;
 
     /** The loser of each match, by node. The children of node n are 2n and 2n + 1, and the inputs follow the last node. */
     private final int[] losers;
@@ -18,7 +20,8 @@ final class MergedSlices extends RowSlices {
     private long duplicates;
 
     /** @param cursors at least one, oldest first */
-    MergedSlices(List<RowSlices> cursors) throws IOException {
+    MergedSlices(List<RowSlices> cursors, DuplicateKeys duplicateKeys) throws IOException {
+        this.duplicateKeys = duplicateKeys;
         this.inputs = cursors.toArray(new RowSlices[0]);
         this.hasEnded = new boolean[inputs.length];
         this.losers = new int[inputs.length];
@@ -37,6 +40,7 @@ final class MergedSlices extends RowSlices {
             System.arraycopy(bytes, keyOffset(), lastKey, 0, keyLength);
             for (advance(); !hasEnded[winner] && hasLastKey(inputs[winner]); advance()) {
                 duplicates++;
+                duplicateKeys.add(lastKey, 0, keyLength);
             }
         }
         hasBegun = true;

@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.write;
 
+import dev.sluice.bulkload.rows.DuplicateKeys;
 import dev.sluice.bulkload.rows.MergeCursor;
 import dev.sluice.bulkload.work.StoppedException;
 import java.io.IOException;
@@ -19,14 +20,16 @@ final class SortedRuns implements AutoCloseable {
     private final Path directory;
     private final int blockBytes;
     private final PartitionWorkers workers;
+    private final DuplicateKeys duplicateKeys;
     private final List<SortedRun> runs = new ArrayList<>();
     private int filesMade;
     private long duplicates;
 
-    SortedRuns(Path directory, int blockBytes, PartitionWorkers workers) {
+    SortedRuns(Path directory, int blockBytes, PartitionWorkers workers, DuplicateKeys duplicateKeys) {
         this.directory = directory;
         this.blockBytes = blockBytes;
         this.workers = workers;
+        this.duplicateKeys = duplicateKeys;
     }
 
     boolean isEmpty() {
@@ -74,7 +77,7 @@ final class SortedRuns implements AutoCloseable {
 
     /** A cursor over the rows of a partition in all runs. */
     RowSlices slices(int partitionIndex, int partitionCount) throws IOException {
-        return new MergedSlices(cursors(runs, partitionIndex, partitionCount));
+        return new MergedSlices(cursors(runs, partitionIndex, partitionCount), duplicateKeys);
     }
 
     @Override
@@ -91,7 +94,7 @@ final class SortedRuns implements AutoCloseable {
         int count = runs.get(runs.size() - 1).partitionCount();
         SortedRun result = begin(count);
         for (long dropped : workers.run(count, (partition, until) -> {
-            RowSlices rows = new MergedSlices(cursors(merged, partition, count));
+            RowSlices rows = new MergedSlices(cursors(merged, partition, count), duplicateKeys);
             result.write(partition, rows, until);
             return rows.duplicates();
         })) {

@@ -1,6 +1,7 @@
 package dev.sluice.bulkload.write;
 
 import dev.sluice.bulkload.build.BuildOptions;
+import dev.sluice.bulkload.rows.DuplicateKeys;
 import dev.sluice.bulkload.rows.MergeCursor;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
@@ -23,7 +24,8 @@ public final class StoredRowSorter implements AutoCloseable {
         this.plan = MemoryPlan.of(options.withThreads(1));
         this.partitionCount = options.info().partitionCount();
         this.buffer = new SortBuffer(partitionCount, plan.mergeBytesMax());
-        this.runs = new SortedRuns(directory, plan.runBufferBytes(), new PartitionWorkers(Runnable::run, 1, stop));
+        this.runs = new SortedRuns(
+                directory, plan.runBufferBytes(), new PartitionWorkers(Runnable::run, 1, stop), DuplicateKeys.ALLOWED);
         this.stop = stop;
     }
 

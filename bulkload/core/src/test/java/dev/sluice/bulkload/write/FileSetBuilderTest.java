@@ -104,6 +104,71 @@ class FileSetBuilderTest {
     }
 
     @Test
+    void oneDuplicateIsRefusedInMemoryInASpillAndBetweenSpills() throws Exception {
+        List<Row> unique = new ArrayList<>();
+        for (int i = 0; i < 6000; i++) {
+            unique.add(row("key" + i / 2, "s" + i % 2, "value"));
+        }
+        for (long memory : List.of(BuildOptions.MEMORY_BYTES_MIN, 32L << 20)) {
+            FileSetBuilder full = new FileSetBuilder(
+                            LocalBlockStore.below(root), LOCATION, options.withMemoryBytesMax(memory))
+                    .refusingDuplicates(true);
+            for (FileSetBuilder builder : List.of(full.withoutNullDeletes(), full.changesOnly(LOCATION))) {
+                builder.build(BuiltSets.source(unique), new StopSignal(), progress -> {});
+                List<Path> before = filesInTheStore();
+                for (int place : List.of(0, 1500, unique.size())) {
+                    List<Row> rows = new ArrayList<>(unique);
+                    rows.add(
+                            place,
+                            Row.deleting(unique.get(1).hashKey(), unique.get(1).sortKey()));
+
+                    assertThatThrownBy(() -> builder.build(BuiltSets.source(rows), new StopSignal(), progress -> {}))
+                            .hasMessageContaining("duplicate keys, such as 'key0' with sort key 's1':");
+                    assertThat(filesInTheStore()).isEqualTo(before);
+                    assertNothingTemporaryIsLeft();
+                }
+            }
+        }
+    }
+
+    @Test
+    void anUnorderedSourceHasNoDuplicatesUnlessTheyAreAllowed() throws Exception {
+        class Unordered implements RowSource {
+            private int line;
+
+            @Override
+            public @Nullable Row next() {
+                return line++ < 100 ? row("k" + line % 50, "", "v") : null;
+            }
+
+            @Override
+            public long line() {
+                return line;
+            }
+
+            @Override
+            public boolean isOrdered() {
+                return false;
+            }
+        }
+
+        assertThatThrownBy(() -> build(new Unordered(), new StopSignal(), progress -> {}))
+                .hasMessageFindingMatch("such as ('k\\d+', ){4}'k\\d+':");
+        assertNoFileInTheStore();
+        assertThat(new FileSetBuilder(LocalBlockStore.below(root), LOCATION, options)
+                        .refusingDuplicates(false)
+                        .build(new Unordered(), new StopSignal(), progress -> {})
+                        .duplicates())
+                .isEqualTo(50);
+    }
+
+    private List<Path> filesInTheStore() throws IOException {
+        try (Stream<Path> all = Files.walk(root)) {
+            return all.filter(Files::isRegularFile).sorted().toList();
+        }
+    }
+
+    @Test
     void theLastRowWithTheSameKeyWins() throws Exception {
         List<Row> rows = new ArrayList<>();
         for (int i = 0; i < 30_000; i++) {

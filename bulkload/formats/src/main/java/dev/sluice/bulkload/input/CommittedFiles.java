@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -53,13 +54,20 @@ final class CommittedFiles {
     private final Map<Path, Transactions> ofParents = new HashMap<>();
 
     /** Returns the entries to read. A directory must be passed before its subdirectories. */
-    List<Path> select(Path directory, List<Path> entries) throws IOException {
+    List<Path> select(Path directory, List<Path> entries, Predicate<String> wanted) throws IOException {
         Transactions transactions = readMarkers(directory, entries);
         if (streamed.containsKey(directory)) {
-            streamed.get(directory).forEach(name -> unseen.put(name, directory));
+            streamed.get(directory).stream().filter(wanted).forEach(name -> unseen.put(name, directory));
         }
         List<Path> selected = new ArrayList<>();
         for (Path entry : entries) {
+            if (!wanted.test(name(entry))) {
+                // A file that is being copied has a further extension.
+                if (isHidden(entry) || wanted.test(name(entry).replaceFirst("_?\\.[^.]*$", ""))) {
+                    requireFinished(entry);
+                }
+                continue;
+            }
             requireFinished(entry);
             unseen.remove(name(entry));
             if (isHidden(entry)) {

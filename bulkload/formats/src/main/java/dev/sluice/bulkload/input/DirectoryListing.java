@@ -16,6 +16,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 
 /**
  * Lists the files below an input directory. Every entry that is committed data is listed or is an error. Symbolic links are followed last, so
@@ -23,6 +24,7 @@ import java.util.Map;
  */
 final class DirectoryListing {
     private final Path input;
+    private final Predicate<String> wanted;
     private final TableDirectories tables;
     private final CommittedFiles committed;
     private final DynamoDbExports dynamoDbExports = new DynamoDbExports();
@@ -32,15 +34,17 @@ final class DirectoryListing {
     /** The directory columns with which each real path has been listed. */
     private final Map<Path, List<DirectoryColumns>> listed = new HashMap<>();
 
-    private DirectoryListing(Path input, TableDirectories tables, CommittedFiles committed) {
+    private DirectoryListing(Path input, Predicate<String> wanted, TableDirectories tables, CommittedFiles committed) {
         this.input = input;
+        this.wanted = wanted;
         this.tables = tables;
         this.committed = committed;
     }
 
-    /** Returns the files in the order of their paths. */
-    static List<Path> of(Path input, TableDirectories tables, CommittedFiles committed) throws IOException {
-        DirectoryListing listing = new DirectoryListing(input, tables, committed);
+    /** Returns the files in the order of their paths. {@code wanted} selects among the names of the input's own entries. */
+    static List<Path> of(Path input, Predicate<String> wanted, TableDirectories tables, CommittedFiles committed)
+            throws IOException {
+        DirectoryListing listing = new DirectoryListing(input, wanted, tables, committed);
         Path real = input.toRealPath();
         tables.requireOutsideTables(input, real);
         listing.add(input, real, Files.readAttributes(real, BasicFileAttributes.class));
@@ -128,7 +132,7 @@ final class DirectoryListing {
             tables.requirePlain(directory);
             dynamoDbExports.removeManifests(directory, entries);
             Collections.sort(entries);
-            for (Path entry : committed.select(directory, entries)) {
+            for (Path entry : committed.select(directory, entries, directory.equals(input) ? wanted : name -> true)) {
                 add(
                         entry,
                         real.resolve(entry.getFileName()),

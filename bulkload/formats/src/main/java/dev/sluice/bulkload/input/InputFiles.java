@@ -3,6 +3,7 @@ package dev.sluice.bulkload.input;
 import dev.sluice.bulkload.build.BadRowException;
 import dev.sluice.bulkload.build.BlockReading;
 import dev.sluice.bulkload.build.BlockSource;
+import dev.sluice.bulkload.build.Columns;
 import dev.sluice.bulkload.build.ReadOptions;
 import dev.sluice.bulkload.build.Row;
 import dev.sluice.bulkload.build.RowBlock;
@@ -29,9 +30,11 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,9 +69,10 @@ final class InputFiles implements BlockSource {
     private final long bytesTotal;
     private final ExpiryParser expiry = new ExpiryParser();
     private final InputFindings findings;
-    private final SurprisingKeys keys = new SurprisingKeys();
+    private final SurprisingKeys keys;
     private final TableDirectories tables = new TableDirectories();
     private final CommittedFiles committed;
+    private final WarehouseExports exports = new WarehouseExports();
     private Map<String, String> description = Map.of();
     private final Map<Path, Boolean> isParquet = new ConcurrentHashMap<>();
 
@@ -108,6 +112,7 @@ final class InputFiles implements BlockSource {
         this.format = format;
         this.options = options;
         this.findings = new InputFindings(options.columns());
+        this.keys = findings.keys();
         this.committed = new CommittedFiles();
         this.mayBeEmpty = mayBeEmpty;
         this.output = output.filter(Files::exists);
@@ -122,6 +127,12 @@ final class InputFiles implements BlockSource {
                 continue;
             }
             requireReadable(file);
+            if (exports.skip(file)) {
+                continue;
+            }
+            if (files.size() > 1) {
+                exports.onNamed(file);
+            }
             committed.requireCommitted(file);
             if (isParquet(file)) {
                 tables.requireOutsideTables(file, file.toRealPath());
@@ -134,6 +145,11 @@ final class InputFiles implements BlockSource {
             }
         }
         addAll(pieces);
+        exports.requireComplete(files(), findings);
+        if (inputs.isEmpty() && !files.isEmpty() && !(mayBeEmpty && Files.isDirectory(files.get(0)))) {
+            throw new IOException(
+                    files.get(0) + ": describes an export, and holds no rows: pass the directory of the export");
+        }
         long total = 0;
         for (Input input : inputs) {
             for (Path piece : input.pieces()) {
@@ -267,8 +283,13 @@ final class InputFiles implements BlockSource {
     public List<String> warnings(long nowWallMs) {
         List<String> warnings = new ArrayList<>(findings.warnings(expiry, nowWallMs));
         committed.describeSkipped().ifPresent(warnings::add);
-        warnings.addAll(keys.warnings(options.columns().hashKeyParts().size() > 1));
+        warnings.addAll(keys.warnings(
+                !columns().hasKeyTemplate() && columns().hashKeyParts().size() > 1));
         return warnings;
+    }
+
+    Columns columns() {
+        return options.columns();
     }
 
     long shortestTtlSeconds() {
@@ -356,11 +377,17 @@ final class InputFiles implements BlockSource {
         named.clear();
     }
 
-    private List<Input> inDirectory(Path directory) throws IOException {
+    private List<Input> inDirectory(Path input) throws IOException {
+        Optional<Predicate<String>> wildcard = StoreFileSystem.wildcard(input);
+        Path directory = wildcard.isPresent() ? Objects.requireNonNull(input.getParent()) : input;
+        if (wildcard.isPresent()) {
+            exports.onWildcard(directory);
+        }
         List<Input> found = new ArrayList<>();
         Map<DirectoryColumns, List<Path>> pieces = new LinkedHashMap<>();
-        StoreFileSystem.willList(directory);
-        List<Path> listed = DirectoryListing.of(directory, tables, committed);
+        Predicate<String> wanted = wildcard.orElse(name -> true);
+        StoreFileSystem.willList(directory, wanted);
+        List<Path> listed = DirectoryListing.of(directory, wanted, tables, committed);
         willInspect(listed);
         for (Path file : listed) {
 
@@ -368,6 +395,9 @@ final class InputFiles implements BlockSource {
                 continue;
             }
             requireReadable(file);
+            if (exports.skip(file)) {
+                continue;
+            }
             if (mayBeSplitPart(file)) {
                 pieces.computeIfAbsent(DirectoryColumns.of(directory, file), columns -> new ArrayList<>())
                         .add(file);
@@ -383,7 +413,8 @@ final class InputFiles implements BlockSource {
             }
         }
         if (found.isEmpty() && !mayBeEmpty) {
-            throw new IOException(directory + ": has no files to read; use --allow-empty to accept empty input");
+            exports.requireComplete(files(), findings);
+            throw new IOException(input + ": has no files to read; use --allow-empty to accept empty input");
         }
         return found;
     }

@@ -2,12 +2,13 @@ package dev.sluice.bulkload.input;
 
 import dev.sluice.bulkload.build.BadRowException;
 import dev.sluice.bulkload.build.BlockReading;
+import dev.sluice.bulkload.build.Columns;
 import dev.sluice.bulkload.build.RowBlock;
 import dev.sluice.bulkload.input.ParquetInput.Batch;
 import dev.sluice.bulkload.input.ParquetInput.Selection;
 import dev.sluice.bulkload.input.column.Cell;
 import dev.sluice.bulkload.input.column.CellRows;
-import dev.sluice.bulkload.input.column.ExpiryParser;
+import dev.sluice.bulkload.input.column.ReadContext;
 import dev.sluice.bulkload.input.column.RecordCells;
 import dev.sluice.bulkload.work.Futures;
 import java.io.IOException;
@@ -51,6 +52,7 @@ final class ParquetBatches {
     private final boolean isExpireAt;
     private final BlockReading reading;
     private final CellRows rows;
+    private final Columns columns;
     private final Deque<Future<Task>> ahead = new ArrayDeque<>();
     private @Nullable Task current;
     private int batchRows = FIRST_BATCH_ROWS;
@@ -74,14 +76,15 @@ final class ParquetBatches {
             byte[] directoryFields,
             boolean isExpireAt,
             BlockReading reading,
-            ExpiryParser expiry) {
+            ReadContext context) {
         this.batches = input.batches(reading);
         this.selections = selections;
         this.record = record;
         this.directoryFields = directoryFields;
         this.isExpireAt = isExpireAt;
         this.reading = reading;
-        this.rows = new CellRows(reading, expiry);
+        this.rows = new CellRows(reading, context.expiry());
+        this.columns = context.columns();
     }
 
     /** Returns null at the end. The file's first row is never in a block. */
@@ -145,7 +148,7 @@ final class ParquetBatches {
         long rowsDone;
         long bytesDone;
         private final Cell[] cells = new Cell[selections.size()];
-        private final RecordCells composed = new RecordCells();
+        private final RecordCells composed = new RecordCells(columns);
         private final Cell joined = new Cell();
         private final boolean[] present = new boolean[cells.length];
 
@@ -215,8 +218,9 @@ final class ParquetBatches {
             } catch (BadRowException e) {
                 return slowRow(e);
             }
-            Cell hashKey =
-                    record.hashKeys().size() == 1 ? cells[HASH_KEY] : composed.hashKey(record.hashKeys(), this::cell);
+            Cell hashKey = record.hashKeys().size() == 1 && !columns.hasKeyTemplate()
+                    ? cells[HASH_KEY]
+                    : composed.hashKey(record.hashKeys(), this::cell, block.surprisingKeys());
             Cell value = record.fields().isEmpty() ? value() : composed.entity(record.fields(), this::cell);
             if (batch.firstRow() + rowsDone == 0
                     || cells[ENCODINGS].length > 0

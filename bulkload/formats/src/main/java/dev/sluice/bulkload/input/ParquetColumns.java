@@ -84,8 +84,9 @@ final class ParquetColumns {
             throw new IOException("column " + name + " is nested, and cannot be the " + role + ": select "
                     + (fields.isEmpty()
                             ? "a column or field with a single value with " + option
-                            : "one of its fields, such as " + option + "=" + name + "."
-                                    + ColumnName.formatForMessage(fields.get(0))));
+                            : "one of its fields, such as "
+                                    + ColumnIndexes.example(
+                                            option, name + "." + ColumnName.formatForMessage(fields.get(0)))));
         }
         return select(index, Form.STORED);
     }

@@ -54,7 +54,7 @@ final class ParquetRows implements BlockSource {
     private final ParquetColumns columns;
     private final ColumnIndexes indexes;
     private final ParquetRecord record;
-    private final RecordCells cells = new RecordCells();
+    private final RecordCells cells;
     private final ReadContext context;
 
     /** In the order of the indexes that {@link ParquetBatches} defines. */
@@ -125,13 +125,14 @@ final class ParquetRows implements BlockSource {
         this.temporaryDirectory = temporaryDirectory;
         this.expiryParser = context.expiry();
         this.context = context;
+        this.cells = new RecordCells(context.columns());
         try {
             this.columns = new ParquetColumns(input.row(), context);
             this.indexes = columns.indexes(context.columns());
             int declared = columns.names().indexOf(CellEncoding.COLUMN);
             this.record = ParquetRecord.of(indexes, declared);
             this.selections = new ArrayList<>(List.of(
-                    columns.selectKey(indexes.hashKey(), "hash key", "--hash-key"),
+                    columns.selectKey(indexes.hashKey(), "hash key", ColumnIndexes.keyOption(context.columns())),
                     columns.selectKey(indexes.sortKey(), "sort key", "--sort-key"),
                     columns.select(indexes.value(), Form.STORED),
                     columns.select(indexes.ttl(), indexes.isExpireAt() ? Form.EXPIRY_TIME : Form.TTL),
@@ -141,7 +142,7 @@ final class ParquetRows implements BlockSource {
                 int column = record.columns().get(i);
                 selections.add(
                         record.hashKeys().contains(i)
-                                ? columns.selectKey(column, "hash key", "--hash-key")
+                                ? columns.selectKey(column, "hash key", ColumnIndexes.keyOption(context.columns()))
                                 : columns.select(column, Form.STORED));
             }
             this.directoryFields = columns.directoryFields(indexes.value());
@@ -184,7 +185,7 @@ final class ParquetRows implements BlockSource {
     public void prepare(BlockReading reading) {
         if (batches == null && line == 0) {
             batches = new ParquetBatches(
-                    input, selections, record, directoryFields, indexes.isExpireAt(), reading, expiryParser);
+                    input, selections, record, directoryFields, indexes.isExpireAt(), reading, context);
         }
     }
 
@@ -211,7 +212,9 @@ final class ParquetRows implements BlockSource {
             }
             return null;
         }
-        byte[] hash = cells.hashKey(record.hashKeys(), this::decodedCell).copy();
+        byte[] hash = cells.hashKey(
+                        record.hashKeys(), this::decodedCell, context.findings().keys())
+                .copy();
         byte[] sort = decoded(SORT_KEY, indexes.sortKey());
         byte[] expiryText = values.get(EXPIRY);
         byte[] flag = values.get(DELETE);

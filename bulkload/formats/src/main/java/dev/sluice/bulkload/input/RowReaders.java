@@ -3,6 +3,7 @@ package dev.sluice.bulkload.input;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.sluice.bulkload.build.BuildResult;
+import dev.sluice.bulkload.build.Columns;
 import dev.sluice.bulkload.build.ReadOptions;
 import dev.sluice.bulkload.build.RowFormat;
 import dev.sluice.bulkload.build.RowSource;
@@ -113,8 +114,18 @@ public final class RowReaders {
         }
         if (result.duplicates() > 0) {
             FileOrder.warning(filesOf(rows)).ifPresent(warnings::add);
+            Columns columns = ((InputFiles) rows).columns();
+            if (columns.hasKeyTemplate() && columns.hashKeyParts().size() > 1) {
+                warnings.add(
+                        "--key does not escape values, so the skipped rows may be different records with the same key: --duplicates=refuse names such keys");
+            }
         }
         return warnings;
+    }
+
+    /** Whether a file is the manifest or metadata of a warehouse export, which {@link #openAll} does not read as rows. */
+    public static boolean isExportMetadata(Path file) throws IOException {
+        return WarehouseExports.isMetadata(file);
     }
 
     /** Whether the file's extension indicates a format. */

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.sluice.bulkload.build.ReadOptions;
 import dev.sluice.bulkload.build.RowFormat;
+import dev.sluice.bulkload.input.column.ColumnIndexes;
 import dev.sluice.bulkload.input.column.DirectoryColumns;
 import dev.sluice.bulkload.input.text.ByteOrderMark;
 import dev.sluice.bulkload.input.text.InputBytes;
@@ -94,7 +95,8 @@ final class SplitFileDetector {
         if (isEachNamed && first.isHashKeyCounted()) {
             throw new IOException(file
                     + ": line 1: could be a header or data: select the columns by name instead of by number, e.g."
-                    + " --hash-key=" + first.hashKeyName() + ", or pass a directory that holds the parts of one file");
+                    + " " + ColumnIndexes.example(ColumnIndexes.keyOption(options.columns()), first.hashKeyName())
+                    + ", or pass a directory that holds the parts of one file");
         }
         return false;
     }

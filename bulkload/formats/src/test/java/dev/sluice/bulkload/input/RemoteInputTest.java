@@ -71,6 +71,47 @@ class RemoteInputTest {
     }
 
     @Test
+    void aWildcardReadsAndWatchesOnlyWhatItMatches() throws Exception {
+        put("out/a(1).csv", "hash_key,value\na,1\n");
+        put("out/a(2).csv", "hash_key,value\n");
+        put("out/b.csv.part", "x");
+        put("out/value=7/c.csv", "hash_key\nc\n");
+        put("out/lit*.csv", "hash_key,value\nd,1\n");
+        put("out/little.csv", "hash_key,value\ne,1\n");
+
+        assertThat(read("out/value=*")).containsExactly("c||7|0");
+        assertThat(read("out/lit*.csv")).containsExactly("d||1|0");
+        assertThatThrownBy(() -> read("out/z*")).hasMessageContaining("out/z*: has no files");
+        assertThatThrownBy(() -> read("out/*.csv")).hasMessageContaining("is running or has failed");
+        try (RowSource rows = Inputs.open(path("out/a(*.csv"), Columns.DEFAULTS)) {
+            put("out/other.csv", "");
+            assertThat(RowFormatTest.read(rows)).containsExactly("a||1|0");
+        }
+        for (String added : List.of("out/a(3).csv", "out/value=7/d.csv")) {
+            try (RowSource rows = Inputs.open(path(added.substring(0, 5) + "*"), Columns.DEFAULTS)) {
+                put(added, "");
+                assertThatThrownBy(() -> RowFormatTest.read(rows)).hasMessageContaining(added + ": changed");
+            }
+        }
+    }
+
+    @Test
+    void aWildcardBypassesNoCheck() {
+        for (String directory : List.of("hudi", "job", "databricks", "redshift")) {
+            put(directory + "/a.csv", "hash_key,value\na,1\n");
+        }
+        put("hudi/.hoodie/x", "");
+        put("job/_temporary/0/x", "");
+        put("databricks/_committed_1", "{\"added\":[\"a.csv\",\"b.csv\"]}");
+        put("redshift/manifest", "{\"entries\":[{\"url\":\"s3://b/a.csv\"},{\"url\":\"s3://b/b.csv\"}]}");
+
+        assertThatThrownBy(() -> read("hudi/*.csv")).hasMessageContaining("Hudi");
+        assertThatThrownBy(() -> read("job/*.csv")).hasMessageContaining("is running or has failed");
+        assertThatThrownBy(() -> read("databricks/*.csv")).hasMessageContaining("lacks the committed file b.csv");
+        assertThatThrownBy(() -> read("redshift/*.csv")).hasMessageContaining("b.csv, which is missing");
+    }
+
+    @Test
     void refusesTablesAndUnfinishedJobs() {
         put("delta/_delta_log/0.json", "{}");
         put("delta/day=1/a.csv", "hash_key,value\na,1\n");

@@ -50,6 +50,34 @@ class TableInputTest {
     }
 
     @Test
+    void aNullInATemplateIsABadRowAndAnEmptyStringIsNot() throws IOException {
+        write("a.csv", "a,b,value\n" + "1,x:%,v\n".repeat(900) + "2,,v\n3,'',v\n4,5.0,v\n");
+        write("b.jsonl", "{'a':6,'b':7,'value':1}\n".repeat(900) + "{'a':8,'b':null,'value':1}\n");
+
+        assertThat(read(Columns.DEFAULTS.withKeyTemplate("k{a}_{b}_{a}")))
+                .contains(
+                        "k1_x:%_1", "k3__3", "k6_7_6", "line 902: has no hash key", "line 901: has no b", "such as 5.0")
+                .doesNotContain("k2", "k8", "escaped");
+        assertThat(read(Columns.DEFAULTS.withKeyTemplate("k{a}"))).contains("k1 =", "k4 =", "k8 =", "warnings []");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"a.csv", "a.jsonl"})
+    void aMisspelledColumnBesideAStarOrInATemplateIsRefused(String name) throws IOException {
+        write(name, name.endsWith("csv") ? "id,a,gone\n1,2,0\n" : "{'id':1,'a':2,'gone':0}\n");
+
+        assertThat(read(fields("typo,*").withDelete("gone"))).contains("error", "typo");
+        assertThat(read(fields("*").withKeyTemplate("{id}:{typo}"))).contains("error", "typo", "--key='{<");
+        assertThat(read(fields("*,gone,a,id"))).doesNotContain("error");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "id", "{{id}}", "{id", "id}", "{}", "{a{b}}", "{id}}"})
+    void anInvalidTemplateIsRefused(String template) {
+        assertThatThrownBy(() -> fields("*").withKeyTemplate(template)).isInstanceOf(IllegalArgumentException.class);
+    }
+
+    @Test
     void anOmittedKeyIsABadRow() throws IOException {
         write(
                 "a.jsonl",

@@ -77,11 +77,16 @@ class TablesTest {
         boolean isJoined = random.nextBoolean();
         boolean isAll = random.nextBoolean();
         boolean deletesNulls = random.nextBoolean();
+        boolean hasTemplate = seed / RowFormat.values().length % 2 == 1;
+        boolean keepsId = random.nextBoolean();
         List<String> names = new ArrayList<>(List.of("id", "region", "ttl", "gone"));
         names.addAll(FIELDS);
         List<String> selected = new ArrayList<>(isAll ? FIELDS : FIELDS.subList(random.nextInt(3), FIELDS.size()));
         selected.addAll(isAll && !isJoined ? List.of("part", "region") : List.of("part"));
 
+        if (keepsId) {
+            selected.add("id");
+        }
         Path input = directory.resolve("input" + seed);
         Map<String, Map<String, @Nullable String>> lastRecords = new HashMap<>();
         int good = 0;
@@ -111,7 +116,11 @@ class TablesTest {
                 } else {
                     good++;
                     lastRecords.put(
-                            isJoined ? escape(record.get("id")) + ":" + escape(record.get("region")) : record.get("id"),
+                            hasTemplate
+                                    ? "{" + record.get("id") + (isJoined ? record.get("region") : "") + "}:é"
+                                    : isJoined
+                                            ? escape(record.get("id")) + ":" + escape(record.get("region"))
+                                            : record.get("id"),
                             record);
                 }
             }
@@ -139,7 +148,10 @@ class TablesTest {
         });
         Columns columns = Columns.chosen(isJoined ? "id,region" : "id", null, null, null)
                 .withDelete("gone")
-                .withFields(isAll ? "*" : String.join(",", selected));
+                .withFields(isAll ? (keepsId ? "id,*,part" : "*") : String.join(",", selected));
+        if (hasTemplate) {
+            columns = columns.withKeyTemplate(isJoined ? "{{{id}{region}}}:é" : "{{{id}}}:é");
+        }
         BuildOptions options = options()
                 .withBadRowsMax(bad)
                 .withThreads(1 + random.nextInt(3))
@@ -238,6 +250,30 @@ class TablesTest {
                 .hasMessageContaining("columns 2 and 3 would both be the field a");
         assertThatThrownBy(() -> rows("a.jsonl", "{\"id\":7,\"\":1}\n", fields("id", "*")))
                 .hasMessageContaining("name is empty");
+    }
+
+    @Test
+    void recordsWithOneKeyAreDuplicatesWhateverTheirFieldsAndFiles() throws Exception {
+        List<String> names = List.of("id", "n", "a", "b");
+        Map<String, @Nullable String> first = new HashMap<>(Map.of("id", "1", "n", "23", "a", "x"));
+        Map<String, @Nullable String> second = new HashMap<>(Map.of("id", "12", "n", "3", "b", "y"));
+        first.put("b", null);
+        second.put("a", null);
+        ReadOptions reading = new ReadOptions(fields("id", "*").withKeyTemplate("{id}{n}"), true);
+        for (RowFormat format : RowFormat.values()) {
+            Path input = directory.resolve(format.name());
+            write(format, input.resolve("p=1/rows"), names, List.of(first));
+            write(format, input.resolve("p=2/rows"), names, List.of(second));
+
+            assertThatThrownBy(() -> build(
+                            RowReaders.openAll(List.of(input), Optional.of(format), reading, false),
+                            options(),
+                            builder -> builder.refusingDuplicates(true)))
+                    .hasMessageContaining("duplicate keys, such as '123':");
+            RowSource rows = RowReaders.openAll(List.of(input), Optional.of(format), reading, false);
+            assertThat(RowReaders.warnings(rows, build(rows, options(), builder -> builder), NOW_MS))
+                    .anyMatch(warning -> warning.contains("--key does not escape"));
+        }
     }
 
     @Test

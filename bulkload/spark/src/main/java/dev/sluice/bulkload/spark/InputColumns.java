@@ -1,6 +1,7 @@
 package dev.sluice.bulkload.spark;
 
 import dev.sluice.bulkload.build.Columns;
+import dev.sluice.bulkload.build.KeyTemplate;
 import dev.sluice.bulkload.build.RecordEncoder;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -50,9 +51,10 @@ final class InputColumns {
     InputColumns(Dataset<Row> data, Map<String, String> options) {
         this.data = data;
         this.options = options;
-        String key = options.getOrDefault(WriteOptions.HASH_KEY, "hash_key");
-        List<StructField> keyParts = (named(key).isEmpty() ? Columns.split(key) : List.of(key))
-                .stream().map(part -> require(WriteOptions.HASH_KEY, part, KEY)).toList();
+        KeyTemplate template = Optional.ofNullable(options.get(WriteOptions.KEY))
+                .map(KeyTemplate::parse)
+                .orElse(null);
+        List<StructField> keyParts = template == null ? joinedParts() : templateParts(template);
         String fields = options.get(WriteOptions.FIELDS);
         Optional<StructField> sort = fields == null ? find(WriteOptions.SORT_KEY, "sort_key", BYTES) : Optional.empty();
         Optional<StructField> flag = Optional.ofNullable(options.get(WriteOptions.DELETE))
@@ -71,7 +73,7 @@ final class InputColumns {
                     "the column " + seconds.get().name()
                             + " makes its records expire: set the option ttl to '' if it is data, or to its name if it is the time to live");
         }
-        this.hasJoinedKey = keyParts.size() > 1;
+        this.hasJoinedKey = template == null && keyParts.size() > 1;
         List<StructField> used = new ArrayList<>(keyParts);
         flag.ifPresent(used::add);
         seconds.ifPresent(used::add);
@@ -80,7 +82,7 @@ final class InputColumns {
         boolean hasFields = !fieldNames.isEmpty()
                 && (flag.isEmpty()
                         || fieldNames.stream().anyMatch(name -> !named(name).isEmpty()));
-        this.hashKey = RecordColumns.hashKey(keyParts);
+        this.hashKey = RecordColumns.hashKey(keyParts, template);
         this.sortKey = orElse(sort, DataTypes.BinaryType, new byte[0]);
         this.value = hasFields
                 ? RecordColumns.entity(
@@ -114,8 +116,32 @@ final class InputColumns {
         return warnings;
     }
 
+    private List<StructField> joinedParts() {
+        String key = options.getOrDefault(WriteOptions.HASH_KEY, "hash_key");
+        return (named(key).isEmpty() ? Columns.split(key) : List.of(key))
+                .stream().map(part -> require(WriteOptions.HASH_KEY, part, KEY)).toList();
+    }
+
+    private List<StructField> templateParts(KeyTemplate template) {
+        if (options.containsKey(WriteOptions.HASH_KEY)) {
+            throw new IllegalArgumentException(
+                    "option key cannot be combined with hashKey: name the columns in the template");
+        }
+        List<StructField> parts = template.columns().stream()
+                .map(part -> require(WriteOptions.KEY, part, KEY))
+                .toList();
+        for (StructField part : parts) {
+            if (List.of(DataTypes.FloatType, DataTypes.DoubleType).contains(part.dataType())) {
+                warnings.add("the key column " + part.name()
+                        + " is stored as a floating-point number, such as 42.0: cast it if readers use integers");
+            }
+        }
+        return parts;
+    }
+
     private boolean deletesEntities() {
-        return Columns.WHOLE_ROW.equals(options.get(WriteOptions.FIELDS)) && options.containsKey(WriteOptions.DELETE);
+        return Columns.split(options.getOrDefault(WriteOptions.FIELDS, "")).contains(Columns.WHOLE_ROW)
+                && options.containsKey(WriteOptions.DELETE);
     }
 
     private List<String> selectFields(String list, List<StructField> used) {
@@ -124,12 +150,14 @@ final class InputColumns {
             throw new IllegalArgumentException(
                     given + "cannot be combined with sortKey or value: the names of the fields are the sort keys");
         }
-        List<String> names = list.equals(Columns.WHOLE_ROW)
-                ? Arrays.stream(data.schema().fields())
-                        .filter(field -> !used.contains(field))
-                        .map(StructField::name)
-                        .toList()
-                : Columns.split(list);
+        List<String> names = new ArrayList<>(Columns.split(list));
+        if (names.remove(Columns.WHOLE_ROW)) {
+            List<StructField> listed =
+                    names.stream().flatMap(name -> named(name).stream()).toList();
+            Arrays.stream(data.schema().fields())
+                    .filter(field -> !used.contains(field) && !listed.contains(field))
+                    .forEach(field -> names.add(field.name()));
+        }
         if ((names.isEmpty() && !deletesEntities())
                 || names.contains("")
                 || names.stream().distinct().count() < names.size()) {

@@ -7,8 +7,8 @@ import dev.sluice.bulkload.fileset.Manifest;
 import dev.sluice.bulkload.fileset.SstFacts;
 import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.fileset.SstFileName;
+import dev.sluice.bulkload.rows.DuplicateKeys;
 import dev.sluice.bulkload.rows.Tombstone;
-import dev.sluice.bulkload.sst.SstOptions;
 import dev.sluice.bulkload.sst.SstWriter;
 import dev.sluice.common.data.StoredValue;
 import java.io.IOException;
@@ -39,6 +39,7 @@ final class PartitionOutput implements AutoCloseable {
     private final String namePrefix;
     private final Consumer<org.apache.hadoop.fs.Path> beforeUpload;
     private final SstWriter writer;
+    private final DuplicateKeys duplicateKeys;
     private final byte[] deletedEntity;
     private final TableCounter table = new TableCounter();
     private final List<SstFile> files = new ArrayList<>();
@@ -54,7 +55,7 @@ final class PartitionOutput implements AutoCloseable {
             int partition,
             String namePrefix,
             Path localDirectory,
-            SstOptions sst,
+            WriteOptions options,
             List<String> fieldNames,
             Consumer<org.apache.hadoop.fs.Path> beforeUpload) {
         this.deletedEntity = RecordEncoder.allNull(fieldNames);
@@ -62,7 +63,10 @@ final class PartitionOutput implements AutoCloseable {
         this.partition = partition;
         this.namePrefix = namePrefix;
         this.beforeUpload = beforeUpload;
-        this.writer = new SstWriter(n -> localDirectory.resolve(name(n).value()), sst);
+        this.writer = new SstWriter(n -> localDirectory.resolve(name(n).value()), options.sst());
+        this.duplicateKeys = options.refusesDuplicates()
+                ? DuplicateKeys.refused("the option duplicates = 'allow'")
+                : DuplicateKeys.ALLOWED;
     }
 
     /** Adds a row. Keys must be ascending; among rows with the same key a delete wins, or else the last one. */
@@ -70,6 +74,7 @@ final class PartitionOutput implements AutoCloseable {
         if (key != null) {
             if (Arrays.equals(key, nextKey)) {
                 duplicates++;
+                duplicateKeys.add(nextKey, 0, nextKey.length);
                 if (Tombstone.matches(value)) {
                     return;
                 }
@@ -82,6 +87,7 @@ final class PartitionOutput implements AutoCloseable {
     }
 
     WrittenPartition finish() throws IOException {
+        duplicateKeys.requireNone();
         if (key != null) {
             write(key);
             key = null;
@@ -136,6 +142,7 @@ final class PartitionOutput implements AutoCloseable {
 
     private void upload() throws IOException {
         while (files.size() < writer.finishedCount()) {
+            duplicateKeys.requireNone();
             int next = files.size();
             Path local = writer.finished(next);
             SstFileName name = name(next);

@@ -2,6 +2,7 @@ package dev.sluice.bulkload.spark;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.sluice.bulkload.build.KeyTemplate;
 import dev.sluice.bulkload.build.RecordEncoder;
 import java.util.List;
 import org.apache.spark.sql.Column;
@@ -21,23 +22,27 @@ final class RecordColumns {
         return functions.col("`" + field.name().replace("`", "``") + "`");
     }
 
-    /** The key is null if any of its parts is. A single column is not encoded. */
-    static Column hashKey(List<StructField> parts) {
+    /** The key is null if any of its parts is. Only joined columns are encoded. */
+    static Column hashKey(List<StructField> parts, @Nullable KeyTemplate template) {
         DataType[] types = types(parts);
-        if (types.length == 1 && ValueText.isBytes(types[0])) {
+        if (template == null && types.length == 1 && ValueText.isBytes(types[0])) {
             return column(parts.get(0)).cast(DataTypes.BinaryType);
         }
         return combined(parts, record -> {
             if (record.anyNull()) {
                 return null;
             }
-            if (types.length == 1) {
+            if (template == null && types.length == 1) {
                 return ValueText.stored(record.get(0), types[0]);
             }
             RecordEncoder key = new RecordEncoder();
             for (int i = 0; i < types.length; i++) {
                 byte[] part = ValueText.stored(record.get(i), types[i]);
-                key.addKeyPart(part, 0, part.length);
+                if (template == null) {
+                    key.addKeyPart(part, 0, part.length);
+                } else {
+                    template.addPart(key, i, part, 0, part.length);
+                }
             }
             return key.toArray();
         });

@@ -111,7 +111,7 @@ final class TaskWriter implements FlatMapFunction<Iterator<Row>, Row> {
         private PartitionOutput begin(byte[] key) {
             int partition = PartitionHash.partitionIndex(PartitionHash.ofStoredKey(key), options.partitions());
             String prefix = jobPrefix + context.taskAttemptId() + "-";
-            return new PartitionOutput(set, partition, prefix, local, options.sst(), fieldNames, this::onUpload);
+            return new PartitionOutput(set, partition, prefix, local, options, fieldNames, this::onUpload);
         }
 
         private void onUpload(org.apache.hadoop.fs.Path file) {

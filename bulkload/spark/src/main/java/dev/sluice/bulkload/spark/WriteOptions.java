@@ -27,13 +27,23 @@ import org.jspecify.annotations.Nullable;
  * @param compression the SST compression
  * @param tempDir a task's local scratch directory; empty for the JVM's temporary directory
  * @param signKey the path of the private signing key on the driver; empty for an unsigned set
+ * @param refusesDuplicates true if a duplicate key fails the job
  */
 record WriteOptions(
-        int partitions, String app, int appId, long fileBytes, Compression compression, String tempDir, String signKey)
+        int partitions,
+        String app,
+        int appId,
+        long fileBytes,
+        Compression compression,
+        String tempDir,
+        String signKey,
+        boolean refusesDuplicates)
         implements Serializable {
     static final String PATH = "path";
     static final String PARTITIONS = "partitions";
     static final String HASH_KEY = "hashKey";
+    static final String KEY = "key";
+    static final String DUPLICATES = "duplicates";
     static final String SORT_KEY = "sortKey";
     static final String VALUE = "value";
     static final String FIELDS = "fields";
@@ -50,6 +60,8 @@ record WriteOptions(
             PATH,
             PARTITIONS,
             HASH_KEY,
+            KEY,
+            DUPLICATES,
             SORT_KEY,
             VALUE,
             FIELDS,
@@ -72,7 +84,17 @@ record WriteOptions(
                 number(options, FILE_SIZE, SstOptions.DEFAULTS.targetBytes(), 1, Long.MAX_VALUE),
                 compression(options),
                 tempDir(options),
-                options.getOrDefault(SIGN_KEY, ""));
+                options.getOrDefault(SIGN_KEY, ""),
+                refusesDuplicates(options));
+    }
+
+    private static boolean refusesDuplicates(Map<String, String> options) {
+        String word = options.getOrDefault(DUPLICATES, "allow");
+        return switch (word.strip().toLowerCase(Locale.ROOT)) {
+            case "refuse" -> true;
+            case "allow" -> false;
+            default -> throw bad(DUPLICATES, word, "expected refuse or allow");
+        };
     }
 
     static String path(Map<String, String> options) {

@@ -52,6 +52,24 @@ class FieldsTest {
     }
 
     @Test
+    void aTemplateEscapesNothingAndDuplicatesCanBeRefused() throws Exception {
+        String table = "SELECT * FROM VALUES (1, 'e:%', 'x', null), (2, 'e:%', null, 'y') AS t(id, area, a, b)";
+
+        assertThat(write(table, Map.of("key", "{{{id}}}:{area}", "fields", "id,*,a", "duplicates", "refuse")))
+                .containsExactlyInAnyOrder(
+                        "{1}:e:%|id|1",
+                        "{1}:e:%|a|x", "{1}:e:%|b|(delete)", "{2}:e:%|id|2", "{2}:e:%|a|(delete)", "{2}:e:%|b|y");
+        var before = WrittenSet.read(root);
+        assertThatThrownBy(() -> write(table, Map.of("key", "{area}:p", "fields", "a,b", "duplicates", "refuse")))
+                .hasMessageContaining("duplicate keys, such as 'e:%:p'");
+        assertThatThrownBy(() -> write(table, Map.of("key", "{a}:p", "fields", "*")))
+                .hasMessageContaining("the hash key is null");
+        assertThatThrownBy(() -> write(table, Map.of("key", "{id}", "hashKey", "id")))
+                .hasMessageContaining("cannot be combined with hashKey");
+        assertThat(WrittenSet.read(root)).isEqualTo(before);
+    }
+
+    @Test
     void valuesHaveTheFormsOfParquetInput() throws Exception {
         String table = """
                 SELECT 'k' AS hash_key, true AS a, -7 AS b, 0.250 AS c, 1e16D AS d, 0.1F AS e, DATE'2024-01-05' AS f,

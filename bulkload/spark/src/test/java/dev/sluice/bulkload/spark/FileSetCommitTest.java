@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class FileSetCommitTest {
     private static final String JOB = "job2-";
     private static final long NOW_MS = 1_800_000_000_000L;
-    private static final WriteOptions OPTIONS = new WriteOptions(2, "orders", 0, 1024, Compression.LZ4, "", "");
+    private static final WriteOptions OPTIONS = new WriteOptions(2, "orders", 0, 1024, Compression.LZ4, "", "", false);
 
     @TempDir
     private Path root;
@@ -41,7 +41,7 @@ class FileSetCommitTest {
         try (FileSetCommit older = new FileSetCommit(
                 set(),
                 "job1-",
-                new WriteOptions(4, "orders", 0, 1, Compression.LZ4, "", ""),
+                new WriteOptions(4, "orders", 0, 1, Compression.LZ4, "", "", false),
                 Optional.empty(),
                 true,
                 NOW_MS)) {

@@ -16,6 +16,7 @@ import java.util.Map;
  * @param isExpireAt true if the column {@code ttl} holds expiry times instead of lifetimes
  * @param hashKeys the columns that are joined to the hash key; usually one
  * @param fields sorted by name; empty unless {@code value} is {@link #FIELDS}
+ * @param keyTemplate empty if the hash key has none
  */
 public record ColumnIndexes(
         List<Integer> hashKeys,
@@ -24,7 +25,8 @@ public record ColumnIndexes(
         int ttl,
         boolean isExpireAt,
         int delete,
-        List<Field<Integer>> fields) {
+        List<Field<Integer>> fields,
+        String keyTemplate) {
     public static final int NONE = -1;
     public static final int WHOLE_ROW = -2;
     public static final int FIELDS = -3;
@@ -37,9 +39,9 @@ public record ColumnIndexes(
         return hashKeys.get(0);
     }
 
-    /** Whether several columns make up the hash key or the value. */
+    /** Whether the hash key or the value is more than one column. */
     public boolean isComposite() {
-        return hashKeys.size() > 1 || value == FIELDS;
+        return hashKeys.size() > 1 || !keyTemplate.isEmpty() || value == FIELDS;
     }
 
     /** Resolves the columns against a header. */
@@ -59,20 +61,21 @@ public record ColumnIndexes(
                     + " --hash-key=1 --value=2");
         }
         return new ColumnIndexes(
-                List.of(0), count > 2 ? 1 : NONE, count > 2 ? 2 : 1, count > 3 ? 3 : NONE, false, NONE, List.of());
+                List.of(0), count > 2 ? 1 : NONE, count > 2 ? 2 : 1, count > 3 ? 3 : NONE, false, NONE, List.of(), "");
     }
 
     /** Resolves the columns against names of which the first {@code topLevelCount} are columns, and the others paths into those. */
     public static ColumnIndexes named(Columns columns, List<String> names, int topLevelCount) throws IOException {
 
         List<Integer> hashKeys = new ArrayList<>();
-        boolean isOneColumn = byName(columns, names, columns.hashKey(), "--hash-key") != NONE;
+        boolean isOneColumn =
+                !columns.hasKeyTemplate() && byName(columns, names, columns.hashKey(), "--hash-key") != NONE;
         for (String part : isOneColumn ? List.of(columns.hashKey()) : columns.hashKeyParts()) {
             if (part.isEmpty()) {
                 throw new IOException("--hash-key=" + columns.hashKey()
                         + ": has an empty name, expected columns separated by commas");
             }
-            hashKeys.add(require(columns, names, part, "hash key", "--hash-key"));
+            hashKeys.add(require(columns, names, part, "hash key", keyOption(columns)));
         }
         int sortKey = find(columns, names, columns.sortKey(), columns.isSortKeyRequired(), "sort key", "--sort-key");
         int value = columns.value().equals(Columns.WHOLE_ROW)
@@ -88,9 +91,17 @@ public record ColumnIndexes(
         int expiry = Math.max(ttl, expireAt);
         List<Integer> used = new ArrayList<>(hashKeys);
         used.addAll(List.of(expiry, delete, names.indexOf(CellEncoding.COLUMN)));
-        List<Field<Integer>> fields = columns.hasAllFields()
-                ? otherFields(columns, names.subList(0, topLevelCount), used)
-                : listedFields(columns, names);
+        List<String> topLevel = columns.hasAllFields() ? names.subList(0, topLevelCount) : List.of();
+        List<Field<Integer>> others = otherFields(topLevel, used);
+        List<Field<Integer>> fields = listedFields(columns, names, others.isEmpty());
+        for (Field<Integer> listed : fields) {
+            others.removeIf(other -> other.source().equals(listed.source()));
+        }
+        fields.addAll(others);
+        if (columns.hasAllFields() && fields.isEmpty() && columns.delete().isEmpty()) {
+            throw new IOException(
+                    "--fields='*' selects nothing, because the input has only the columns of the hash key, the expiry and the delete flag: list the fields by name");
+        }
         return new ColumnIndexes(
                 hashKeys,
                 sortKey,
@@ -98,27 +109,34 @@ public record ColumnIndexes(
                 expiry,
                 expireAt != NONE,
                 delete,
-                distinct(fields));
+                distinct(fields),
+                columns.hasKeyTemplate() ? columns.hashKey() : "");
     }
 
-    private static List<Field<Integer>> otherFields(Columns columns, List<String> names, List<Integer> used)
-            throws IOException {
+    /** The option that selects the hash key. */
+    public static String keyOption(Columns columns) {
+        return columns.hasKeyTemplate() ? "--key" : "--hash-key";
+    }
+
+    /** Shows how an option selects a column. */
+    public static String example(String option, Object column) {
+        return option + "=" + (option.equals("--key") ? "'{" + column + "}'" : column);
+    }
+
+    private static List<Field<Integer>> otherFields(List<String> names, List<Integer> used) {
         List<Field<Integer>> fields = new ArrayList<>();
         for (int i = 0; i < names.size(); i++) {
             if (!used.contains(i)) {
                 fields.add(new Field<>(nameOrNumber(names, i), i));
             }
         }
-        if (fields.isEmpty() && columns.delete().isEmpty()) {
-            throw new IOException(
-                    "--fields='*' selects nothing, because the input has only the columns of the hash key, the expiry and the delete flag: list the fields by name");
-        }
         return fields;
     }
 
     /** Returns no fields for a list of deletes, which needs none of their columns. */
-    private static List<Field<Integer>> listedFields(Columns columns, List<String> names) throws IOException {
-        boolean isListOfDeletes = !columns.delete().isEmpty();
+    private static List<Field<Integer>> listedFields(Columns columns, List<String> names, boolean hasNoOthers)
+            throws IOException {
+        boolean isListOfDeletes = hasNoOthers && !columns.delete().isEmpty();
         for (String column : columns.listedFields()) {
             isListOfDeletes &= !isNumber(column) && byName(columns, names, column, "--fields") == NONE;
         }
@@ -165,7 +183,9 @@ public record ColumnIndexes(
         for (int part : hashKeys) {
             parts.add(describe(names, part));
         }
-        mapping.put("hash key", String.join(" : ", parts));
+        mapping.put(
+                "hash key",
+                keyTemplate.isEmpty() ? String.join(" : ", parts) : keyTemplate + " from " + String.join(", ", parts));
         if (value == FIELDS) {
             mapping.put("fields", formatForMessage(Field.names(fields)));
         } else {
@@ -215,8 +235,8 @@ public record ColumnIndexes(
                             + ", but has a field \\N, which is a database NULL marker: use --format=postgres or --format=mysql");
         }
         String found = names.stream().allMatch(String::isEmpty)
-                ? "specify columns by number, starting at 1, e.g. " + option + "=1"
-                : "named " + formatForMessage(names) + ". To select another column, use " + option + "=<column>"
+                ? "specify columns by number, starting at 1, e.g. " + example(option, 1)
+                : "named " + formatForMessage(names) + ". To select another column, use " + example(option, "<column>")
                         + NO_HEADER_ADVICE;
         throw new IOException("the input has no column " + column + " for the " + role + ": it has "
                 + CountFormat.of(count, "column") + ", " + found);
@@ -244,7 +264,7 @@ public record ColumnIndexes(
                     + ColumnName.formatForMessage(names.get(found.get(0))) + ", number " + (found.get(0) + 1)
                     + " and number "
                     + (found.get(1) + 1)
-                    + ": select one by number, e.g. " + option + "=" + (found.get(0) + 1));
+                    + ": select one by number, e.g. " + example(option, found.get(0) + 1));
         }
         return found.isEmpty() ? NONE : found.get(0);
     }

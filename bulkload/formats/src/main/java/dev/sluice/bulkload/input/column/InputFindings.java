@@ -2,6 +2,7 @@ package dev.sluice.bulkload.input.column;
 
 import dev.sluice.bulkload.build.Columns;
 import dev.sluice.bulkload.build.RecordEncoder;
+import dev.sluice.bulkload.build.SurprisingKeys;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -24,6 +25,7 @@ public final class InputFindings {
 
     private final Columns columns;
     private final ColumnBindings bindings;
+    private final SurprisingKeys keys = new SurprisingKeys();
 
     public InputFindings(Columns columns) {
         this.columns = columns;
@@ -35,6 +37,10 @@ public final class InputFindings {
 
     public ColumnBindings bindings() {
         return bindings;
+    }
+
+    public SurprisingKeys keys() {
+        return keys;
     }
 
     /** Keeps the first warning of each kind. */

@@ -1,22 +1,36 @@
 package dev.sluice.bulkload.input.column;
 
+import dev.sluice.bulkload.build.Columns;
+import dev.sluice.bulkload.build.KeyTemplate;
 import dev.sluice.bulkload.build.RecordEncoder;
+import dev.sluice.bulkload.build.SurprisingKeys;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
-/** Makes the joined hash key and the entity of a record from the cells of its columns. Each result is valid until the next record. */
+/** Makes the hash key and the entity of a record from the cells of its columns. Each result is valid until the next record. */
 public final class RecordCells {
     private final RecordEncoder key = new RecordEncoder();
     private final RecordEncoder entity = new RecordEncoder();
     private final Cell keyCell = new Cell();
     private final Cell entityCell = new Cell();
+    private final @Nullable KeyTemplate template;
+
+    public RecordCells(Columns columns) {
+        this.template = columns.hasKeyTemplate() ? KeyTemplate.parse(columns.hashKey()) : null;
+    }
 
     /** Reads a column of the current record. The cell need only be valid until the next call. */
     public interface Reader<T, E extends Exception> {
         Cell read(T column) throws E;
     }
 
-    /** The key is null if any of its parts is. A single column is not encoded. */
-    public <T, E extends Exception> Cell hashKey(List<T> parts, Reader<T, E> reader) throws E {
+    /**
+     * The key is null if any of its parts is. Only joined columns are encoded.
+     *
+     * @param surprising examines the columns of a template, which the finished key no longer delimits
+     */
+    public <T, E extends Exception> Cell hashKey(List<T> parts, Reader<T, E> reader, SurprisingKeys surprising)
+            throws E {
         key.clear();
         for (int i = 0; i < parts.size(); i++) {
             Cell part = reader.read(parts.get(i));
@@ -24,11 +38,15 @@ public final class RecordCells {
                 keyCell.setNull();
                 return keyCell;
             }
-            if (parts.size() == 1) {
+            if (template != null) {
+                surprising.addColumn(part.bytes, part.offset, part.length);
+                template.addPart(key, i, part.bytes, part.offset, part.length);
+            } else if (parts.size() == 1) {
                 keyCell.set(part.bytes, part.offset, part.length);
                 return keyCell;
+            } else {
+                key.addKeyPart(part.bytes, part.offset, part.length);
             }
-            key.addKeyPart(part.bytes, part.offset, part.length);
         }
         keyCell.set(key.bytes(), 0, key.length());
         return keyCell;

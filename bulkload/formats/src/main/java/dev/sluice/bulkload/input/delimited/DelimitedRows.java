@@ -48,7 +48,7 @@ public final class DelimitedRows implements BlockSource {
     private final boolean isSure;
     private final ReadOptions options;
     private final ReadContext context;
-    private final RecordCells cells = new RecordCells();
+    private final RecordCells cells;
     private byte @Nullable [] firstOfHeader;
     private BooleanSupplier isHeader = () -> false;
 
@@ -73,6 +73,7 @@ public final class DelimitedRows implements BlockSource {
         this.format = format;
         this.options = context.options();
         this.context = context;
+        this.cells = new RecordCells(context.columns());
     }
 
     @Override
@@ -136,7 +137,13 @@ public final class DelimitedRows implements BlockSource {
         }
         ColumnIndexes places = known.places();
         byte[] hashKey = places.isComposite()
-                ? cells.hashKey(places.hashKeys(), column -> Cell.of(fields.field(column)))
+                ? cells.hashKey(
+                                places.hashKeys(),
+                                column -> Cell.of(
+                                        places.keyTemplate().isEmpty()
+                                                ? fields.field(column)
+                                                : fields.nullableField(column)),
+                                context.findings().keys())
                         .copy()
                 : fields.field(places.hashKey());
         byte[] sortKey = fields.field(places.sortKey());
@@ -203,9 +210,7 @@ public final class DelimitedRows implements BlockSource {
             maySlice = !isExport
                     && FastLineParser.canRead(known)
                     && in.slice(
-                            new FastLineParser(known, firstOfHeader, fields, reading, context.expiry()),
-                            reading,
-                            slicesAhead);
+                            new FastLineParser(known, firstOfHeader, fields, reading, context), reading, slicesAhead);
         } catch (BadRowException e) {
             LOG.debug("every row is bad, and will be reported", e);
             maySlice = false;

@@ -4,6 +4,7 @@ import static dev.sluice.bulkload.input.delimited.FieldSplitter.REFUSED;
 
 import dev.sluice.bulkload.build.BadRowException;
 import dev.sluice.bulkload.build.BlockReading;
+import dev.sluice.bulkload.build.Columns;
 import dev.sluice.bulkload.build.RowBlock;
 import dev.sluice.bulkload.build.RowExpiry;
 import dev.sluice.bulkload.input.column.Cell;
@@ -12,6 +13,7 @@ import dev.sluice.bulkload.input.column.ColumnIndexes;
 import dev.sluice.bulkload.input.column.DeleteFlag;
 import dev.sluice.bulkload.input.column.DirectoryColumns;
 import dev.sluice.bulkload.input.column.ExpiryParser;
+import dev.sluice.bulkload.input.column.ReadContext;
 import dev.sluice.bulkload.input.column.RecordCells;
 import dev.sluice.bulkload.input.text.ByteOrderMark;
 import dev.sluice.bulkload.input.text.ByteSearch;
@@ -46,6 +48,7 @@ final class FastLineParser implements SliceParser {
     private final byte[] rowSuffix;
     private final BlockReading reading;
     private final ExpiryParser expiry;
+    private final Columns columns;
 
     /** The directory columns, an empty field for columns that are not selected, and a field for the whole row. */
     private final byte[][] constants;
@@ -61,9 +64,10 @@ final class FastLineParser implements SliceParser {
             byte @Nullable [] firstOfHeader,
             FieldDecoder decoder,
             BlockReading reading,
-            ExpiryParser expiry)
+            ReadContext context)
             throws BadRowException {
-        this.expiry = expiry;
+        this.expiry = context.expiry();
+        this.columns = context.columns();
         this.syntax = form.records();
         this.isUnsureOfQuotes = decoder.isUnsureOfQuotes();
         this.hasEscapes = decoder.hasEscapes();
@@ -311,17 +315,20 @@ final class FastLineParser implements SliceParser {
             return Arrays.copyOfRange(fields.array(field), start, start + fields.length(field));
         }
 
-        /** Adds the records that have a joined hash key or fields. */
+        /** Adds the records that have a joined hash key, a key template or fields. */
         private final class Composite {
             private final CellRows rows = new CellRows(reading, seen);
-            private final RecordCells cells = new RecordCells();
+            private final RecordCells cells = new RecordCells(columns);
             private final Cell column = new Cell();
             private final Cell sortKeyCell = new Cell();
             private final Cell expiryCell = new Cell();
             private final Cell deleteCell = new Cell();
 
             boolean addRow() {
-                Cell key = cells.hashKey(places.hashKeys(), this::keyPart);
+                Cell key = cells.hashKey(
+                        places.hashKeys(),
+                        columns.hasKeyTemplate() ? this::field : this::keyPart,
+                        block.surprisingKeys());
                 Cell content = places.value() == ColumnIndexes.FIELDS
                         ? cells.entity(places.fields(), this::field)
                         : read(value, column);

@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.input.delimited;
 
+import dev.sluice.bulkload.build.Columns;
 import dev.sluice.bulkload.build.ReadOptions;
 import dev.sluice.bulkload.input.column.ColumnIndexes;
 import dev.sluice.bulkload.input.column.ColumnName;
@@ -40,6 +41,11 @@ final class TableAmbiguityChecks {
         requireColumns(found, candidates);
     }
 
+    private String keyName() {
+        Columns columns = options.columns();
+        return columns.hasKeyTemplate() ? columns.hashKeyParts().get(0) : columns.hashKey();
+    }
+
     void requireHeader(List<SampleRow> above, SampleRow header, ColumnIndexes places) throws IOException {
         requireNoTitle(header, places);
         requireTitles(above, header, places);
@@ -51,8 +57,7 @@ final class TableAmbiguityChecks {
         if (names.size() > 1
                 && names.stream().skip(1).allMatch(String::isEmpty)
                 && places.hashKey() < names.size()
-                && !ColumnName.isSimilar(
-                        names.get(places.hashKey()), options.columns().hashKey())) {
+                && !ColumnName.isSimilar(names.get(places.hashKey()), keyName())) {
             throw new ColumnIndexes.UnclearHeaderException("'" + ColumnName.formatForMessage(names.get(0))
                     + "' is the only field in its row and looks like a title: select the columns by name"
                     + " instead of by number, or remove the title");
@@ -84,9 +89,7 @@ final class TableAmbiguityChecks {
             String[] columns = line.replace("\"", "").split(TableSample.ANY_DELIMITER, -1);
             if (Quotes.areAround(line)
                     && columns.length > 1
-                    && Arrays.stream(columns)
-                            .anyMatch(column -> ColumnName.isSimilar(
-                                    column, options.columns().hashKey()))) {
+                    && Arrays.stream(columns).anyMatch(column -> ColumnName.isSimilar(column, keyName()))) {
                 throw new IOException(name + ": line " + row.line() + ": the entire row is quoted, so it forms a single"
                         + " column: remove the outer quotes, and replace doubled quotes with single ones");
             }

@@ -47,7 +47,7 @@ final class JsonLineParser {
     private final JsonFieldScanner scanner;
     private final boolean isWholeRow;
     private final boolean hasFields;
-    private final RecordCells cells = new RecordCells();
+    private final RecordCells cells;
     private final Map<String, Boolean> wantedNames = new HashMap<>();
     private final CharsetEncoder encoder = UTF_8.newEncoder();
     private final List<Kept> kept = new ArrayList<>();
@@ -70,6 +70,7 @@ final class JsonLineParser {
 
     JsonLineParser(ReadContext context, JsonFieldScanner scanner) {
         this.context = context;
+        this.cells = new RecordCells(context.columns());
         this.scanner = scanner;
         this.isWholeRow = context.columns().value().equals(Columns.WHOLE_ROW);
         this.hasFields = !context.columns().fields().isEmpty();
@@ -215,7 +216,8 @@ final class JsonLineParser {
                     : hasFields ? cells.entity(selection.fields(), this::value) : value(selection.value());
             if (!rows.add(
                     block,
-                    cells.hashKey(selection.hashKeys(), part -> isTree(part) ? noValue : value(part)),
+                    cells.hashKey(
+                            selection.hashKeys(), part -> isTree(part) ? noValue : value(part), block.surprisingKeys()),
                     value(selection.sortKey()),
                     value,
                     value.bytes == text ? placeOfText + value.offset : RowBlock.NOT_IN_FILE,

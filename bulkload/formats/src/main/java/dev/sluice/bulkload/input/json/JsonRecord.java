@@ -14,6 +14,9 @@ final class JsonRecord {
     private JsonRecord() {}
 
     static <T> List<String> hashKeyPaths(Columns columns, JsonNames<T> paths) {
+        if (columns.hasKeyTemplate()) {
+            return columns.hashKeyParts();
+        }
         boolean isOneField = columns.hashKey().indexOf(',') < 0
                 || !paths.resolve(columns.hashKey()).isEmpty();
         return isOneField ? List.of(columns.hashKey()) : columns.hashKeyParts();
@@ -23,6 +26,7 @@ final class JsonRecord {
     static <T> List<Integer> otherFields(Columns columns, JsonNames<T> paths, List<String> names) {
         List<String> used = new ArrayList<>(hashKeyPaths(columns, paths));
         used.addAll(List.of(columns.ttlSeconds(), columns.expireAt(), columns.delete()));
+        used.addAll(columns.listedFields());
         List<List<Integer>> matches =
                 used.stream().flatMap(path -> paths.resolve(path).stream()).toList();
         return IntStream.range(0, names.size())
@@ -33,9 +37,10 @@ final class JsonRecord {
 
     /** Returns a repeated top-level name that counts even though no path refers to it. */
     static Optional<String> repeatedName(Columns columns, List<String> names) {
+        boolean hasAllFields = columns.hasAllFields();
         Set<String> seen = new HashSet<>();
         for (String name : names) {
-            if ((columns.hasAllFields() || name.equals(CellEncoding.COLUMN)) && !seen.add(name)) {
+            if ((hasAllFields || name.equals(CellEncoding.COLUMN)) && !seen.add(name)) {
                 return Optional.of(name);
             }
         }

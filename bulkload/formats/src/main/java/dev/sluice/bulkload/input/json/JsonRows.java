@@ -60,7 +60,7 @@ public final class JsonRows implements BlockSource {
     private final Columns columns;
     private final boolean isWholeRow;
     private final JsonFieldScanner scanner;
-    private final RecordCells cells = new RecordCells();
+    private final RecordCells cells;
     /** The start of the text. */
     private byte[] head = {};
 
@@ -83,6 +83,7 @@ public final class JsonRows implements BlockSource {
         this.lines = new RecordReader(in, RecordSyntax.LINES);
         this.values = new JsonValueSplitter(in);
         this.context = context;
+        this.cells = new RecordCells(context.columns());
         this.columns = context.columns();
         this.isWholeRow = columns.value().equals(Columns.WHOLE_ROW);
         List<String> paths = new ArrayList<>(context.directories().names());
@@ -189,7 +190,7 @@ public final class JsonRows implements BlockSource {
             description.put("sort key", describe(columns.sortKey(), columns.isSortKeyRequired()));
             description.put("value", isWholeRow ? "the whole row" : columns.value());
         } else {
-            description.put("fields", columns.hasAllFields() ? "all others" : columns.fields());
+            description.put("fields", columns.listedFields().isEmpty() ? "all others" : columns.fields());
         }
         if (hasExpireAt || columns.isExpireAtRequired()) {
             description.put("expire at", columns.expireAt());
@@ -327,10 +328,10 @@ public final class JsonRows implements BlockSource {
     private byte @Nullable [] hashKey(byte[] raw, List<KeyPart> parts) throws IOException, BadRowException {
         List<Cell> values = new ArrayList<>();
         for (KeyPart part : parts) {
-            values.add(Cell.of(key(raw, require(part.node, part.path), part.path, "--hash-key")));
+            values.add(Cell.of(key(raw, require(part.node, part.path), part.path, ColumnIndexes.keyOption(columns))));
         }
         context.findings().onField(columns.hashKey());
-        return cells.hashKey(values, value -> value).copy();
+        return cells.hashKey(values, value -> value, context.findings().keys()).copy();
     }
 
     private List<Field<Optional<Node>>> fields(Node object, JsonNames<Node> names) throws BadRowException {
@@ -371,14 +372,16 @@ public final class JsonRows implements BlockSource {
         for (String path : columns.listedFields()) {
             expectField(path, true, "--fields", names);
         }
-        if (columns.hasAllFields()) {
+        if (columns.fields().equals(Columns.WHOLE_ROW)) {
             context.findings()
                     .expectField(
                             Columns.WHOLE_ROW,
                             in.name()
                                     + ": --fields='*' selects nothing, because the rows have only the fields of the hash key, the expiry and the delete flag: list the fields by name");
         }
-        expectField(columns.hashKey(), true, "--hash-key", names);
+        for (String path : columns.hasKeyTemplate() ? columns.hashKeyParts() : List.of(columns.hashKey())) {
+            expectField(path, true, ColumnIndexes.keyOption(columns), names);
+        }
         expectField(columns.sortKey(), columns.isSortKeyRequired(), "--sort-key", names);
         // Deletes have no value, and any other row without one is a bad row.
         expectField(columns.value(), !isWholeRow && columns.delete().isEmpty(), "--value", names);
@@ -396,8 +399,8 @@ public final class JsonRows implements BlockSource {
                     .expectField(
                             path,
                             in.name() + ": no row has a field " + path + ": line " + line() + " has "
-                                    + ColumnIndexes.formatForMessage(names) + ". To select another field, use " + option
-                                    + "=<name or path>" + wrapperAdvice(names));
+                                    + ColumnIndexes.formatForMessage(names) + ". To select another field, use "
+                                    + ColumnIndexes.example(option, "<name or path>") + wrapperAdvice(names));
         }
     }
 
@@ -459,7 +462,8 @@ public final class JsonRows implements BlockSource {
                     line(),
                     path
                             + " is an object, expected a string, number or boolean as a key: select one of its fields with "
-                            + option + "=" + path + ".<field>; in pandas, write the file with orient=\"records\"");
+                            + ColumnIndexes.example(option, path + ".<field>")
+                            + "; in pandas, write the file with orient=\"records\"");
         }
         return bytes(raw, field, path);
     }

@@ -21,12 +21,14 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
@@ -81,6 +83,16 @@ public final class StoreFileSystem extends FileSystem {
         }
     }
 
+    /**
+     * Present if a remote path does not exist and has a {@code *} in its last part. Such a path appears as a directory, and stands for the
+     * entries of its parent whose names match.
+     */
+    public static Optional<Predicate<String>> wildcard(Path path) throws IOException {
+        return path instanceof RemotePath remote
+                ? remote.getFileSystem().snapshot.wildcard(remote)
+                : Optional.empty();
+    }
+
     /** Starts to look up a path. This and the following hints ignore local paths. */
     public static void willLookUp(Path path) {
         if (path instanceof RemotePath remote) {
@@ -88,10 +100,10 @@ public final class StoreFileSystem extends FileSystem {
         }
     }
 
-    /** Starts to list a directory and those below it. */
-    public static void willList(Path directory) {
+    /** Starts to list a directory, and the trees of its wanted entries. */
+    public static void willList(Path directory, Predicate<String> wanted) {
         if (directory instanceof RemotePath remote) {
-            remote.getFileSystem().snapshot.listAhead(remote);
+            remote.getFileSystem().snapshot.listAhead(remote, wanted);
         }
     }
 

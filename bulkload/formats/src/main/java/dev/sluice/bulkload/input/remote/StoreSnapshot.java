@@ -9,6 +9,7 @@ import dev.sluice.bulkload.work.Futures;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -20,6 +21,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The files and directories of a store as they were first seen, so that all readers agree and a later change shows. Thread-safe. */
@@ -75,7 +79,23 @@ final class StoreSnapshot {
     }
 
     StoreEntry entry(RemotePath path) throws IOException {
+        if (wildcard(path).isPresent()) {
+            return StoreEntry.directory(String.valueOf(path.getFileName()));
+        }
         return find(path).orElseThrow(() -> new NoSuchFileException(path.toString()));
+    }
+
+    Optional<Predicate<String>> wildcard(RemotePath path) throws IOException {
+        String name = String.valueOf(path.getFileName());
+        if (!name.contains("*") || find(path).isPresent()) {
+            return Optional.empty();
+        }
+        if (find(Objects.requireNonNull(path.getParent())).isEmpty()) {
+            return Optional.empty();
+        }
+        String pattern =
+                Arrays.stream(name.split("\\*+", -1)).map(Pattern::quote).collect(Collectors.joining(".*"));
+        return Optional.of(Pattern.compile(pattern, Pattern.DOTALL).asMatchPredicate());
     }
 
     RemoteFile file(RemotePath path) throws IOException {
@@ -92,11 +112,14 @@ final class StoreSnapshot {
     }
 
     /** Lists a tree in the background. Whoever needs a listing gets its failure. */
-    void listAhead(RemotePath directory) {
+    void listAhead(RemotePath directory, Predicate<String> wanted) {
         var unused = requests.submit(() -> {
             for (StoreEntry entry : firstListing(directory)) {
-                if (entry.isDirectory() && !entry.name().isEmpty() && !isHidden(entry.name())) {
-                    listAhead(directory.child(entry.name()));
+                if (entry.isDirectory()
+                        && !entry.name().isEmpty()
+                        && !isHidden(entry.name())
+                        && wanted.test(entry.name())) {
+                    listAhead(directory.child(entry.name()), name -> true);
                 }
             }
             return directory;
@@ -130,7 +153,19 @@ final class StoreSnapshot {
         List<Future<?>> checks = new ArrayList<>();
         for (RemotePath input : inputs) {
             RemotePath parent = input.getParent();
-            if (parent == null || entry(input).isDirectory()) {
+            Predicate<String> wanted = wildcard(input).orElse(null);
+            if (parent != null && wanted != null) {
+                listed.keySet().stream()
+                        .filter(directory -> directory.startsWith(parent)
+                                && !directory.equals(parent)
+                                && wanted.test(
+                                        directory.getName(parent.getNameCount()).toString()))
+                        .forEach(directories::add);
+                checks.add(requests.submit(() -> {
+                    requireSameEntries(parent, wanted);
+                    return parent;
+                }));
+            } else if (parent == null || entry(input).isDirectory()) {
                 listed.keySet().stream()
                         .filter(directory -> directory.startsWith(input))
                         .forEach(directories::add);
@@ -147,7 +182,7 @@ final class StoreSnapshot {
         }
         for (RemotePath directory : directories) {
             checks.add(requests.submit(() -> {
-                requireSameEntries(directory);
+                requireSameEntries(directory, name -> true);
                 return directory;
             }));
         }
@@ -162,13 +197,13 @@ final class StoreSnapshot {
     }
 
     /** Markers and logs, which have hidden names, may come and go. */
-    private void requireSameEntries(RemotePath directory) throws IOException {
+    private void requireSameEntries(RemotePath directory, Predicate<String> wanted) throws IOException {
         Map<String, StoreEntry> before = Objects.requireNonNull(listed.get(directory));
         Map<String, StoreEntry> now = byName(directory, call(() -> store.entries(directory.inStore())));
         Set<String> names = new TreeSet<>(before.keySet());
         names.addAll(now.keySet());
         for (String name : names) {
-            if (!isHidden(name) && !Objects.equals(before.get(name), now.get(name))) {
+            if (!isHidden(name) && wanted.test(name) && !Objects.equals(before.get(name), now.get(name))) {
                 throw changed(directory.child(name));
             }
         }

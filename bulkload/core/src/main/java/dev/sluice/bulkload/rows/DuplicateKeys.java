@@ -1,0 +1,68 @@
+package dev.sluice.bulkload.rows;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.sluice.common.data.StoredKey;
+import dev.sluice.common.text.ControlCharacters;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** Collects the first duplicate keys of a build that refuses them. Thread-safe. */
+public final class DuplicateKeys {
+    /** Collects nothing, and never fails. */
+    public static final DuplicateKeys ALLOWED = new DuplicateKeys("", 0);
+
+    private static final int KEYS_SHOWN_MAX = 5;
+    private static final int BYTES_SHOWN_MAX = 100;
+    /** One key may occur a billion times. */
+    private static final int ROWS_EXAMINED_MAX = 10_000;
+
+    private final String allowingOption;
+    private final Set<String> examples = new TreeSet<>();
+    private volatile int rowsToExamine;
+
+    private DuplicateKeys(String allowingOption, int rowsToExamine) {
+        this.allowingOption = allowingOption;
+        this.rowsToExamine = rowsToExamine;
+    }
+
+    /** Takes the option that the error offers as a remedy. */
+    public static DuplicateKeys refused(String allowingOption) {
+        return new DuplicateKeys(allowingOption, ROWS_EXAMINED_MAX);
+    }
+
+    /** Reports a stored key that has occurred before. */
+    public void add(byte[] bytes, int from, int length) {
+        if (rowsToExamine > 0) {
+            examine(Arrays.copyOfRange(bytes, from, from + length));
+        }
+    }
+
+    private synchronized void examine(byte[] key) {
+        int left = rowsToExamine;
+        if (left > 0) {
+            byte[] sortKey = StoredKey.sortKey(key);
+            examples.add(show(StoredKey.hashKey(key)) + (sortKey.length == 0 ? "" : " with sort key " + show(sortKey)));
+            rowsToExamine = examples.size() == KEYS_SHOWN_MAX ? 0 : left - 1;
+        }
+    }
+
+    public synchronized void requireNone() throws IOException {
+        if (!examples.isEmpty()) {
+            throw new IOException("the input has duplicate keys, such as " + String.join(", ", examples)
+                    + ": remove the duplicate rows, choose a key that tells them apart, or keep one row of each key with "
+                    + allowingOption);
+        }
+    }
+
+    private static String show(byte[] key) {
+        int length = Math.min(key.length, BYTES_SHOWN_MAX);
+        String cut = length < key.length ? "…" : "";
+        return Arrays.equals(new String(key, UTF_8).getBytes(UTF_8), key)
+                ? "'" + ControlCharacters.escape(new String(key, 0, length, UTF_8)) + cut + "'"
+                : "0x" + HexFormat.of().formatHex(key, 0, length) + cut;
+    }
+}

@@ -1,0 +1,195 @@
+package dev.sluice.bulkload.input;
+
+import dev.sluice.bulkload.input.column.InputFindings;
+import dev.sluice.bulkload.input.remote.StoreFileSystem;
+import dev.sluice.common.text.ControlCharacters;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Keeps the manifests and metadata of Redshift and Athena out of an input, and checks its data files against the manifests. */
+final class WarehouseExports {
+    private static final String METADATA = ".metadata";
+    private static final Pattern REDSHIFT_PART = Pattern.compile(".*[0-9]{4}_part_[0-9]+(\\..*)?");
+
+    /** The input's manifests and metadata. */
+    private final Set<Path> skipped = new LinkedHashSet<>();
+    /** The directories of which a wildcard selected some entries, and perhaps not the manifest. */
+    private final Set<Path> partlyRead = new LinkedHashSet<>();
+
+    private final Map<Path, Set<String>> listings = new HashMap<>();
+
+    static boolean isMetadata(Path file) throws IOException {
+        String name = String.valueOf(file.getFileName());
+        if (!name.endsWith(METADATA)) {
+            return ExportManifest.isManifest(file);
+        }
+        String query = name.substring(0, name.length() - METADATA.length());
+        return Files.isRegularFile(file)
+                && (query.matches(".*\\.(csv|txt)|" + ExportManifest.QUERY_ID)
+                        || Files.exists(file.resolveSibling(query + ExportManifest.ATHENA_SUFFIX)));
+    }
+
+    /** Returns true, and remembers the file, if it holds no rows. */
+    boolean skip(Path file) throws IOException {
+        boolean skips = isMetadata(file);
+        if (skips) {
+            skipped.add(absolute(file));
+        }
+        return skips;
+    }
+
+    void onWildcard(Path directory) {
+        partlyRead.add(directory);
+    }
+
+    /** Takes one of several named files, which usually come from a shell's wildcard. */
+    void onNamed(Path file) {
+        Path directory = absolute(file).getParent();
+        if (!StoreFileSystem.isRemote(file)
+                && REDSHIFT_PART.matcher(file.getFileName().toString()).matches()
+                && directory != null
+                && Files.isReadable(directory)) {
+            onWildcard(directory);
+        }
+    }
+
+    /** Throws if an export lacks a file, or is mixed with the files of another. */
+    void requireComplete(List<Path> dataFiles, InputFindings findings) throws IOException {
+        if (skipped.isEmpty() && partlyRead.isEmpty()) {
+            return;
+        }
+        Set<Path> data = dataFiles.stream()
+                .filter(file -> !file.equals(RowReaders.STANDARD_INPUT))
+                .map(WarehouseExports::absolute)
+                .collect(Collectors.toCollection(LinkedHashSet::new));
+        Set<Path> unlisted = new LinkedHashSet<>(data);
+        List<ExportManifest> manifests = manifestsOf(data);
+        for (ExportManifest manifest : manifests) {
+            for (Path file : requireFiles(manifest)) {
+                unlisted.remove(file);
+                if (skipped.contains(manifest.file()) && !data.contains(file)) {
+                    throw new IOException(manifest.file() + ": lists " + ControlCharacters.escape(file)
+                            + ", which is not among the input files: pass the directory of the export");
+                }
+            }
+        }
+        for (ExportManifest manifest : manifests) {
+            for (Path file : unlisted) {
+                if (manifest.covers(file)) {
+                    throw new IOException(ControlCharacters.escape(file) + ": is not listed in " + manifest.file()
+                            + ", so it may belong to another export: remove it, or export to a new prefix");
+                }
+            }
+        }
+        Map<Path, Path> firstOfDirectory = new HashMap<>();
+        for (Path export : Stream.concat(
+                        manifests.stream().map(ExportManifest::file),
+                        skipped.stream().filter(file -> file.toString().endsWith(".csv" + METADATA)))
+                .toList()) {
+            Path other = firstOfDirectory.putIfAbsent(export.getParent(), export);
+            if (other != null) {
+                findings.warn(
+                        "exports",
+                        other + " and " + export.getFileName()
+                                + " belong to separate exports, which were read together, so deleted rows could return: export to a new prefix each time");
+            }
+        }
+    }
+
+    private List<ExportManifest> manifestsOf(Set<Path> data) throws IOException {
+        List<ExportManifest> manifests = new ArrayList<>();
+        skipped.stream()
+                .filter(ExportManifest::hasName)
+                .map(ExportManifest::new)
+                .forEach(manifests::add);
+        for (Path directory : partlyRead) {
+            for (String name : list(directory)) {
+                Path file = directory.resolve(name);
+                if (ExportManifest.hasName(file)
+                        && !skipped.contains(file)
+                        && listsAny(new ExportManifest(file), data)) {
+                    manifests.add(new ExportManifest(file));
+                }
+            }
+        }
+        return manifests;
+    }
+
+    private boolean listsAny(ExportManifest manifest, Set<Path> data) throws IOException {
+        if (data.stream().anyMatch(manifest::covers) && ExportManifest.isManifest(manifest.file())) {
+            for (ExportManifest.Entry entry : manifest.entries()) {
+                if (data.contains(find(manifest, entry))) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    private Set<Path> requireFiles(ExportManifest manifest) throws IOException {
+        Set<Path> files = new LinkedHashSet<>();
+        for (ExportManifest.Entry entry : manifest.entries()) {
+            Path file = find(manifest, entry);
+            if (file == null || !files.add(file)) {
+                throw incomplete(manifest, entry, ", which is missing");
+            }
+            if (entry.bytes() >= 0 && entry.bytes() != Files.size(file)) {
+                throw incomplete(
+                        manifest, entry, " with " + entry.bytes() + " bytes, but the file has " + Files.size(file));
+            }
+        }
+        return files;
+    }
+
+    private static IOException incomplete(ExportManifest manifest, ExportManifest.Entry entry, String problem) {
+        return new IOException(
+                manifest.file() + ": lists " + ControlCharacters.escape(entry.url()) + problem
+                        + ", so the export is incomplete: copy or export it again; if the files were changed on purpose, remove the manifest");
+    }
+
+    /**
+     * An export may have been copied, so this looks for the longest end of the URL that exists beside the manifest. It follows only
+     * listed names, and therefore never leaves that directory.
+     */
+    private @Nullable Path find(ExportManifest manifest, ExportManifest.Entry entry) throws IOException {
+        List<String> elements = entry.elements();
+        for (int first = 0; first < elements.size(); first++) {
+            Path path = manifest.file().getParent();
+            for (int i = first; path != null && i < elements.size(); i++) {
+                path = list(path).contains(elements.get(i)) ? path.resolve(elements.get(i)) : null;
+            }
+            if (path != null) {
+                return path;
+            }
+        }
+        return null;
+    }
+
+    private Set<String> list(Path directory) throws IOException {
+        Set<String> names = listings.get(directory);
+        if (names == null) {
+            try (Stream<Path> entries = Files.isDirectory(directory) ? Files.list(directory) : Stream.empty()) {
+                names = entries.map(entry -> entry.getFileName().toString())
+                        .collect(Collectors.toCollection(TreeSet::new));
+            }
+            listings.put(directory, names);
+        }
+        return names;
+    }
+
+    private static Path absolute(Path path) {
+        return path.toAbsolutePath().normalize();
+    }
+}
