@@ -40,13 +40,16 @@
     <dependency><groupId>org.roaringbitmap</groupId><artifactId>RoaringBitmap</artifactId><version>1.6.23</version></dependency>
     <dependency><groupId>org.apache.hadoop</groupId><artifactId>hadoop-client-api</artifactId><version>${hadoop.version}</version></dependency>
     <dependency>
+      <groupId>io.delta</groupId><artifactId>delta-kernel-api</artifactId><version>${delta.version}</version>
+      <exclusions><exclusion><groupId>org.roaringbitmap</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency>
       <groupId>io.delta</groupId><artifactId>delta-kernel-defaults</artifactId><version>${delta.version}</version>
       <exclusions>
         <!-- Only catalog-managed tables need it. -->
         <exclusion><groupId>io.unitycatalog</groupId><artifactId>*</artifactId></exclusion>
         <exclusion><groupId>javax.annotation</groupId><artifactId>*</artifactId></exclusion>
-        <!-- Iceberg and Hadoop bring other versions. -->
-        <exclusion><groupId>org.roaringbitmap</groupId><artifactId>*</artifactId></exclusion>
+        <!-- Hadoop brings another version. -->
         <exclusion><groupId>org.xerial.snappy</groupId><artifactId>*</artifactId></exclusion>
       </exclusions>
     </dependency>

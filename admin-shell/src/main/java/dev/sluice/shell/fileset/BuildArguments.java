@@ -8,6 +8,7 @@ import dev.sluice.bulkload.build.BuildResult;
 import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.FileSetLocation;
+import dev.sluice.bulkload.input.RowReaders;
 import dev.sluice.bulkload.sst.SstOptions;
 import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.work.StopSignal;
@@ -110,6 +111,7 @@ public final class BuildArguments {
     private @Nullable Path signKey;
 
     private long bytesForOthers;
+    private long bytesForTable;
 
     public boolean isPreview() {
         return isPreview;
@@ -144,7 +146,17 @@ public final class BuildArguments {
     }
 
     public RowSource open(InputOptions input) throws IOException {
-        return input.open(badRowsFile());
+        RowSource rows = input.open(badRowsFile());
+        RowReaders.snapshotOf(rows).ifPresent(snapshot -> {
+            PrintWriter err = spec.commandLine().getErr();
+            err.println("reading " + snapshot.label() + ": "
+                    + CountFormat.of(snapshot.files().size(), "file") + ", " + DisplayFormats.bytes(rows.bytesTotal()));
+            err.flush();
+            bytesForTable = BuildMemory.ofOpenTable();
+            BuildMemory.warningForTable(limit(), bytesForTable)
+                    .ifPresent(warning -> InterruptibleCommand.warn(err, List.of(warning)));
+        });
+        return rows;
     }
 
     /**
@@ -154,12 +166,11 @@ public final class BuildArguments {
      */
     public BuildOptions options(BulkLoadInfo info, Path temporaryDirectory, long otherBytes) {
         long heapBytesMax = Runtime.getRuntime().maxMemory();
-        bytesForOthers = otherBytes;
+        bytesForOthers = otherBytes + bytesForTable;
         return new BuildOptions(
                 info,
                 new SstOptions(fileSize.bytes(), SstOptions.Compression.of(compression)),
-                BuildMemory.of(
-                        memory == null ? BuildMemory.defaultLimit(heapBytesMax) : memory, otherBytes, heapBytesMax),
+                BuildMemory.of(limit(), bytesForOthers, heapBytesMax),
                 threads == null
                         ? BuildMemory.defaultThreads(Runtime.getRuntime().availableProcessors())
                         : threads,
@@ -217,6 +228,10 @@ public final class BuildArguments {
             print(out, result.firstBadRows());
         }
         out.flush();
+    }
+
+    private ByteSize limit() {
+        return memory == null ? BuildMemory.defaultLimit(Runtime.getRuntime().maxMemory()) : memory;
     }
 
     private long badRowsMax() {

@@ -39,7 +39,25 @@ final class BuildMemory {
 
     private static final int THREADS_MAX = 64;
 
+    /** The classes and compiled code of the lake plugin's libraries, and the deletes that are loaded ahead. */
+    private static final long LAKE_BYTES = 48L << 20;
+
     private BuildMemory() {}
+
+    /** What a lake table takes from the limit, once its files are listed. The list grows with the table, so it is measured. */
+    static long ofOpenTable() {
+        Runtime runtime = Runtime.getRuntime();
+        runtime.gc();
+        return LAKE_BYTES + runtime.totalMemory() - runtime.freeMemory();
+    }
+
+    static Optional<String> warningForTable(ByteSize process, long tableBytes) {
+        long needed = JAVA_BYTES + BUILD_BYTES_MIN + tableBytes;
+        return needed <= process.bytes()
+                ? Optional.empty()
+                : Optional.of("the build may exceed its memory limit of " + DisplayFormats.bytes(process.bytes())
+                        + ": this lake table needs --memory=" + ((needed >> 20) + 1) + "M or more");
+    }
 
     /** The limit for the whole process if the user sets none. */
     static ByteSize defaultLimit(long heapBytesMax) {

@@ -6,6 +6,7 @@ import dev.sluice.bulkload.build.BuildResult;
 import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.ClusterLimits;
+import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.input.RowReaders;
 import dev.sluice.bulkload.write.FileSetBuilder;
@@ -14,6 +15,7 @@ import dev.sluice.common.view.CountFormat;
 import dev.sluice.shell.display.DisplayFormats;
 import java.io.PrintWriter;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -26,7 +28,8 @@ import picocli.CommandLine.Spec;
 /** {@code sluice fileset build}. */
 @Command(
         name = "build",
-        description = "Builds a file set from CSV, TSV, JSON, Parquet, or PostgreSQL or MySQL text exports.",
+        description =
+                "Builds a file set from CSV, TSV, JSON, Parquet, a lake table, or PostgreSQL or MySQL text exports.",
         mixinStandardHelpOptions = true,
         sortOptions = false,
         footer = {
@@ -92,13 +95,15 @@ final class FilesetBuildCommand implements Callable<Integer> {
         PrintWriter err = spec.commandLine().getErr();
         long startMs = new SystemClock().nowMs();
         BuildOptions options = options();
-        FileSetBuilder builder = input.configure(builder(set, options));
+        Optional<FileSetLocation> parent = parent(set);
         return InterruptibleCommand.run(err, STOPPED_MESSAGE, (stop, line) -> {
             try (RemoteInputs remote = new RemoteInputs(place.storeArgs(), arguments.temporaryDirectory(), stop);
                     RowSource rows = arguments.open(input, remote)) {
+                // The memory that is left for the build depends on the open input.
+                FileSetBuilder builder = input.configure(builder(set, parent));
                 BuildResult result = arguments.build(builder, rows, stop, line);
                 long elapsedMs = Math.max(1, new SystemClock().nowMs() - startMs);
-                report(spec.commandLine().getOut(), set, result, elapsedMs);
+                report(spec.commandLine().getOut(), set, rows, result, elapsedMs);
                 InterruptibleCommand.warn(err, RowReaders.warnings(rows, result, new SystemClock().wallMs()));
                 InterruptibleCommand.warn(err, ClusterLimits.warnings(options.info(), result.manifests()));
                 return 0;
@@ -119,15 +124,23 @@ final class FilesetBuildCommand implements Callable<Integer> {
         }
     }
 
-    private FileSetBuilder builder(OpenFileSet set, BuildOptions options) {
+    private FileSetBuilder builder(OpenFileSet set, Optional<FileSetLocation> parent) {
         try {
-            FileSetBuilder builder = arguments.builder(set.store(), set.location(), options);
+            FileSetBuilder builder = arguments.builder(set.store(), set.location(), options());
+            return parent.isPresent() ? builder.changesOnly(parent.get()) : builder;
+        } catch (IllegalArgumentException e) {
+            throw usageError(e.getMessage());
+        }
+    }
+
+    private Optional<FileSetLocation> parent(OpenFileSet set) {
+        try {
             if (previous != null && !isChangesOnly) {
                 throw usageError("--previous requires --changes-only");
             }
             return isChangesOnly
-                    ? builder.changesOnly(previous == null ? set.location() : place.locate(set, previous))
-                    : builder;
+                    ? Optional.of(previous == null ? set.location() : place.locate(set, previous))
+                    : Optional.empty();
         } catch (SourceException | IllegalArgumentException e) {
             throw usageError(e.getMessage());
         }
@@ -135,13 +148,13 @@ final class FilesetBuildCommand implements Callable<Integer> {
 
     private OpenFileSet open() {
         try {
-            return place.open(input.names().stream().anyMatch(ClusterPaths::isUri));
+            return place.open(input.mayBeRemote());
         } catch (SourceException | IllegalArgumentException e) {
             throw usageError(e.getMessage());
         }
     }
 
-    private void report(PrintWriter out, OpenFileSet set, BuildResult result, long elapsedMs) {
+    private void report(PrintWriter out, OpenFileSet set, RowSource rows, BuildResult result, long elapsedMs) {
         out.printf(
                 Locale.ROOT,
                 "%s: %s in %s, %s, %.1f s (%s/s)%n",
@@ -151,6 +164,7 @@ final class FilesetBuildCommand implements Callable<Integer> {
                 DisplayFormats.bytes(result.bytes()),
                 elapsedMs / 1000.0,
                 CountFormat.of(result.rows() * 1000 / elapsedMs, "row"));
+        RowReaders.snapshotOf(rows).ifPresent(snapshot -> out.println("built from " + snapshot.label()));
         arguments.printDetails(out, result);
     }
 

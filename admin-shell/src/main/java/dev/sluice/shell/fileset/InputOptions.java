@@ -5,6 +5,8 @@ import dev.sluice.bulkload.build.ReadOptions;
 import dev.sluice.bulkload.build.RowFormat;
 import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.bulkload.input.RowReaders;
+import dev.sluice.bulkload.input.lake.LakeRequest;
+import dev.sluice.bulkload.input.lake.LakeSnapshot;
 import dev.sluice.bulkload.input.remote.StoreFileSystem;
 import dev.sluice.bulkload.write.FileSetBuilder;
 import java.io.IOException;
@@ -13,8 +15,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -30,7 +34,7 @@ public final class InputOptions {
             arity = "1..*",
             paramLabel = "<file>",
             description =
-                    "Input files or directories, local or s3://… or hdfs://… (with * in the last part), optionally compressed (.gz, .zst, .bz2, .xz). '-' reads standard input"
+                    "Input files, directories or a lake table, local or s3://… or hdfs://… (with * in the last part), optionally compressed (.gz, .zst, .bz2, .xz). '-' reads standard input"
                             + " and requires --format.")
     private List<Path> inputs;
 
@@ -141,6 +145,11 @@ public final class InputOptions {
                     "Column that marks a row as the delete of its key: true, t, yes, y or 1. Other rows have false, f, no, n, 0 or nothing there. With --fields=*, it deletes the entity.")
     private @Nullable String delete;
 
+    @Mixin
+    private LakeOptions lake;
+
+    private LakeRequest.@Nullable Stores stores;
+
     /**
      * Opens the input. Throws {@link ParameterException} if an option is invalid.
      *
@@ -154,22 +163,35 @@ public final class InputOptions {
             }
         }
         Optional<RowFormat> known;
+        Optional<LakeSnapshot> table;
         ReadOptions options;
         try {
-            known = format();
             options = readOptions();
+            table = lake.open(inputs, Objects.requireNonNull(stores));
+            known = table.isPresent() && format == null ? Optional.empty() : format();
+            if (table.isPresent() && known.orElse(RowFormat.PARQUET) != RowFormat.PARQUET) {
+                throw new IllegalArgumentException("--format=" + format + " does not apply to a lake table");
+            }
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()));
         }
         if (badRows.isPresent()) {
             BadRowsFile.requireSafeToWrite(badRows.get(), inputs);
         }
-        return RowReaders.openAll(inputs, known, options, mayBeEmpty, badRows);
+        return table.isPresent()
+                ? RowReaders.openTable(inputs.get(0), table.get(), options, mayBeEmpty)
+                : RowReaders.openAll(inputs, known, options, mayBeEmpty, badRows);
     }
 
     /** Applies {@code --duplicates}. Without it, the kind of input decides. */
     public FileSetBuilder configure(FileSetBuilder builder) {
         return duplicates == null ? builder : builder.refusingDuplicates(duplicates.equals("refuse"));
+    }
+
+    /** Whether reading may need store arguments. Local Iceberg metadata may describe remote files. */
+    boolean mayBeRemote() {
+        return lake.usesCatalog()
+                || names().stream().anyMatch(name -> ClusterPaths.isUri(name) || name.contains(".metadata.json"));
     }
 
     public List<Path> paths() {
@@ -191,11 +213,12 @@ public final class InputOptions {
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()));
         }
-        usePaths(paths);
+        usePaths(paths, uri -> remote.pathOf(uri, List.of()));
     }
 
-    /** Replaces the named inputs with their resolved paths. */
-    public void usePaths(List<Path> paths) {
+    /** Replaces the named inputs with their resolved paths. A lake table may refer to files in further stores. */
+    public void usePaths(List<Path> paths, LakeRequest.Stores further) {
+        stores = further;
         inputs = List.copyOf(paths);
     }
 

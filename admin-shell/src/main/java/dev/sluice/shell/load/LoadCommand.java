@@ -22,6 +22,7 @@ import dev.sluice.shell.cli.LoadPriorityOption;
 import dev.sluice.shell.fileset.BuildArguments;
 import dev.sluice.shell.fileset.ClusterPaths;
 import dev.sluice.shell.fileset.InputOptions;
+import dev.sluice.shell.fileset.LakeOptions;
 import dev.sluice.shell.fileset.OpenFileSet;
 import dev.sluice.shell.fileset.RemoteInputs;
 import dev.sluice.shell.fileset.StopOnExit;
@@ -256,7 +257,7 @@ public final class LoadCommand implements Callable<Integer> {
             RetryingCluster cluster = new RetryingCluster(client.admin(), settings.app(), timeout, terminal.stop());
             try (RemoteInputs remote = new RemoteInputs(storeArgs, build.temporaryDirectory(), terminal.stop());
                     LoadInput opened = open(cluster, remote, terminal)) {
-                return job.run(cluster, opened);
+                return job.run(cluster, opened).from(opened.snapshot());
             }
         }
     }
@@ -272,7 +273,13 @@ public final class LoadCommand implements Callable<Integer> {
         List<String> names = input.names();
         Optional<List<Path>> files = findRowFiles(names, cluster, remote);
         if (files.isPresent()) {
-            input.usePaths(files.get());
+            input.usePaths(files.get(), uri -> {
+                try {
+                    return remote.pathOf(uri, FileSetInput.suggestedArgs(ClusterPaths.of(uri), cluster));
+                } catch (StoppedException e) {
+                    throw new IOException("interrupted", e);
+                }
+            });
             RowInput rows = new RowInput(
                     input,
                     build,
@@ -299,10 +306,10 @@ public final class LoadCommand implements Callable<Integer> {
     }
 
     private static Fingerprint fingerprintOf(Stream<OptionSpec> options) {
-        return new Fingerprint(
-                options.map(option -> option.longestName() + "=" + option.originalStringValues() + option.typedValues())
-                        .sorted()
-                        .toList());
+        return new Fingerprint(options.filter(option -> !LakeOptions.LOCATING.contains(option.longestName()))
+                .map(option -> option.longestName() + "=" + option.originalStringValues() + option.typedValues())
+                .sorted()
+                .toList());
     }
 
     /** Returns the paths of the inputs; empty if an input is a file set. */

@@ -35,6 +35,11 @@ interface LoadInput extends AutoCloseable {
         return Optional.empty();
     }
 
+    /** The snapshot of a lake table, as users see it; empty for other input. */
+    default String snapshot() {
+        return "";
+    }
+
     /** The partition count for a new app. */
     int suggestPartitions(int liveNodes);
 

@@ -6,6 +6,7 @@ import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.fileset.TableFacts;
 import dev.sluice.bulkload.input.RowReaders;
+import dev.sluice.bulkload.input.lake.LakeSnapshot;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.bulkload.write.FileSetBuilder;
 import dev.sluice.common.time.SystemClock;
@@ -38,7 +39,7 @@ final class RowInput implements LoadInput {
     private Optional<TableFacts> table = Optional.empty();
     private boolean choosesPartitions;
 
-    /** Null for a stream, whose rows are fingerprinted during the build. */
+    /** Null for a lake table, and for a stream, whose rows are fingerprinted during the build. */
     private final @Nullable FileFingerprinter fingerprinter;
 
     RowInput(
@@ -65,7 +66,9 @@ final class RowInput implements LoadInput {
                         .anyMatch(file -> !Files.isRegularFile(file)
                                 || file.startsWith("/dev/fd")
                                 || file.startsWith("/dev/stdin"));
-        this.fingerprinter = isStream ? null : new FileFingerprinter(files, input.paths());
+        this.fingerprinter = isStream || RowReaders.snapshotOf(rows).isPresent()
+                ? null
+                : new FileFingerprinter(files, input.paths());
     }
 
     @Override
@@ -77,7 +80,17 @@ final class RowInput implements LoadInput {
     }
 
     @Override
+    public String snapshot() {
+        return RowReaders.snapshotOf(rows).map(LakeSnapshot::label).orElse("");
+    }
+
+    @Override
     public Optional<InputIdentity> identity() throws IOException, StoppedException {
+        Optional<LakeSnapshot> snapshot = RowReaders.snapshotOf(rows);
+        if (snapshot.isPresent()) {
+            String text = new Fingerprint(List.of(snapshot.get().identity())).text();
+            return Optional.of(withOptions(new InputIdentity(text, text)));
+        }
         return fingerprinter == null ? Optional.empty() : Optional.of(withOptions(fingerprinter.await(terminal)));
     }
 
@@ -94,7 +107,7 @@ final class RowInput implements LoadInput {
         FileSetBuilder builder = input.configure(writer.builder(partitionsMin, isChangesOnly, mode));
         BuildResult result = arguments.build(
                 choosesPartitions ? builder.addingPartitions(BYTES_PER_PARTITION, PARTITIONS_MAX) : builder,
-                fingerprinter == null ? new FingerprintedRows(rows, streamed) : rows,
+                fingerprinter == null && snapshot().isEmpty() ? new FingerprintedRows(rows, streamed) : rows,
                 terminal.stop(),
                 terminal.display());
         int partitions = result.manifests().size();

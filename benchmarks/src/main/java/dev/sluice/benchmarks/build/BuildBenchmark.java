@@ -5,6 +5,7 @@ import dev.sluice.benchmarks.measure.Target;
 import dev.sluice.benchmarks.measure.WorkDirectory;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.common.view.TextTable;
 import dev.sluice.shell.display.DisplayFormats;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -35,6 +36,8 @@ import picocli.CommandLine.Spec;
                     + " names a Python that has it. The first format is also built with --memory=256M, and with more rows."
                     + " The serial share is the CPU time outside thread pools, in one more run with --threads=32.",
             "",
+            "lake: Delta and Iceberg tables take turns with their plain Parquet files. Needs the lake plugin.",
+            "",
             "The other sides take turns on one CSV file: plain sorts all rows in memory and writes them with fsync; fileset is"
                     + " \"sluice fileset build --memory=256M\"; spark is the Spark sink with local[2] and a heap of 1 GiB."
                     + " Finally, fileset and spark run once with 4 times the rows. Peak memory is the resident size of the"
@@ -47,6 +50,7 @@ import picocli.CommandLine.Spec;
         sortOptions = false)
 public final class BuildBenchmark implements Callable<Integer> {
     private static final String DUCKDB = "duckdb";
+    private static final String LAKE = "lake";
     private static final int LARGER_TIMES = 4;
 
     @Spec
@@ -129,7 +133,13 @@ public final class BuildBenchmark implements Callable<Integer> {
             if (sides.contains(DUCKDB) && !compareWithDuckDb(directory, fileset)) {
                 return 1;
             }
-            boolean hasAllRows = sides.stream().allMatch(DUCKDB::equals)
+            if (sides.contains(LAKE)) {
+                TextTable table =
+                        new LakeComparison(fileset, rounds, line -> printProgress("%s", line)).run(rows, targets);
+                spec.commandLine().getOut().println(table);
+                figures.put(LAKE, table.toJson());
+            }
+            boolean hasAllRows = List.of(DUCKDB, LAKE).containsAll(sides)
                     || measure(directory, new BuildVariantRunner(directory, fileset, spark, stop));
             finish();
             return hasAllRows ? 0 : 1;
@@ -264,7 +274,8 @@ public final class BuildBenchmark implements Callable<Integer> {
         requireAtLeast("--rounds", rounds, 1);
         requireAtLeast("--larger", largerTimes, 1);
         List<String> known = Stream.concat(
-                        Stream.of(DUCKDB), Stream.of(BuildVariant.values()).map(BuildVariant::word))
+                        Stream.of(DUCKDB, LAKE),
+                        Stream.of(BuildVariant.values()).map(BuildVariant::word))
                 .toList();
         for (String side : sides) {
             if (!known.contains(side)) {

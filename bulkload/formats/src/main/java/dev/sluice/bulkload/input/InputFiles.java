@@ -14,6 +14,9 @@ import dev.sluice.bulkload.input.column.DirectoryColumns;
 import dev.sluice.bulkload.input.column.ExpiryParser;
 import dev.sluice.bulkload.input.column.InputFindings;
 import dev.sluice.bulkload.input.column.ReadContext;
+import dev.sluice.bulkload.input.lake.LakeFile;
+import dev.sluice.bulkload.input.lake.LakeSnapshot;
+import dev.sluice.bulkload.input.lake.SnapshotFiles;
 import dev.sluice.bulkload.input.remote.StoreFileSystem;
 import dev.sluice.bulkload.input.text.InputBytes;
 import dev.sluice.bulkload.input.text.InputCompression;
@@ -72,6 +75,10 @@ final class InputFiles implements BlockSource {
     private final SurprisingKeys keys;
     private final TableDirectories tables = new TableDirectories();
     private final CommittedFiles committed;
+
+    /** Null unless the inputs are the data files of a lake table. */
+    private final @Nullable SnapshotFiles table;
+
     private final WarehouseExports exports = new WarehouseExports();
     private Map<String, String> description = Map.of();
     private final Map<Path, Boolean> isParquet = new ConcurrentHashMap<>();
@@ -110,6 +117,7 @@ final class InputFiles implements BlockSource {
             throws IOException {
         this.given = List.copyOf(files);
         this.format = format;
+        this.table = null;
         this.options = options;
         this.findings = new InputFindings(options.columns());
         this.keys = findings.keys();
@@ -164,12 +172,47 @@ final class InputFiles implements BlockSource {
         this.bytesTotal = files.contains(RowReaders.STANDARD_INPUT) ? 0 : total;
     }
 
+    /** Reads the files of a snapshot. Their directories are not checked, because other writers may change them at any time. */
+    InputFiles(Path name, LakeSnapshot snapshot, ReadOptions options, boolean mayBeEmpty) throws IOException {
+        this.given = List.of();
+        this.format = Optional.of(RowFormat.PARQUET);
+        this.table = new SnapshotFiles(snapshot);
+        this.options = options;
+        this.findings = new InputFindings(options.columns());
+        this.keys = findings.keys();
+        this.committed = new CommittedFiles();
+        this.mayBeEmpty = mayBeEmpty;
+        this.output = Optional.empty();
+        long total = 0;
+        for (LakeFile file : snapshot.files()) {
+            inputs.add(new Input(name, List.of(file.path())));
+            isParquet.put(file.path(), true);
+            total += Files.size(file.path());
+        }
+        this.bytesTotal = total;
+        snapshot.warnings().forEach(warning -> findings.warn(warning, name + ": " + warning));
+        if (inputs.isEmpty() && !mayBeEmpty) {
+            throw new IOException(name + ": " + snapshot.label()
+                    + " has no rows, or none in the selected partitions; use --allow-empty to accept empty input");
+        }
+    }
+
+    Optional<LakeSnapshot> snapshot() {
+        return Optional.ofNullable(table).map(SnapshotFiles::snapshot);
+    }
+
+    @Override
+    public boolean isOrdered() {
+        return table == null;
+    }
+
     @Override
     public @Nullable Row next() throws IOException, BadRowException {
         while (true) {
             RowSource source = current;
             if (source == null) {
                 if (next == inputs.size()) {
+                    closeTable();
                     StoreFileSystem.requireUnchanged(given);
                     findings.requireExpectedFields(expiry);
                     return null;
@@ -274,6 +317,7 @@ final class InputFiles implements BlockSource {
             return description;
         }
         Map<String, String> first = new LinkedHashMap<>();
+        snapshot().ifPresent(snapshot -> first.put("snapshot", snapshot.label()));
         first.put("file", inputName());
         first.putAll(current.description());
         return first;
@@ -324,6 +368,13 @@ final class InputFiles implements BlockSource {
         }
         if (current != null) {
             current.close();
+        }
+        closeTable();
+    }
+
+    private void closeTable() throws IOException {
+        if (table != null) {
+            table.close();
         }
     }
 
@@ -506,7 +557,13 @@ final class InputFiles implements BlockSource {
     }
 
     private RowSource start(int index) throws IOException {
-        RowSource source = open(inputs.get(index), index == inputs.size() - 1);
+        boolean isLast = index == inputs.size() - 1;
+        RowSource source = table == null
+                ? open(inputs.get(index), isLast)
+                : ParquetRows.open(
+                        inputs.get(index).pieces().get(0),
+                        table.view(index, temporaryDirectory),
+                        new ReadContext(options, DirectoryColumns.NONE, expiry, findings, isLast));
         temporaryDirectory.ifPresent(source::useTemporaryDirectory);
         if (blockReading != null && source instanceof BlockSource blocks) {
             blocks.prepare(blockReading);

@@ -20,6 +20,8 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.function.LongPredicate;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,6 +54,8 @@ final class ParquetBatches {
     private final boolean isExpireAt;
     private final BlockReading reading;
     private final CellRows rows;
+    private final LongPredicate isDeleted;
+    private final long firstLiveRow;
     private final Columns columns;
     private final Deque<Future<Task>> ahead = new ArrayDeque<>();
     private @Nullable Task current;
@@ -68,6 +72,9 @@ final class ParquetBatches {
     /** The rows up to the given number must be read with {@link ParquetInput#next}. */
     record Undecoded(long to) implements Part {}
 
+    /** Rows that a lake table has deleted, among or after those of the previous block. */
+    record Deleted(long rows) implements Part {}
+
     /** @param directoryFields replaces the last byte of each value, unless it is empty */
     ParquetBatches(
             ParquetInput input,
@@ -76,7 +83,13 @@ final class ParquetBatches {
             byte[] directoryFields,
             boolean isExpireAt,
             BlockReading reading,
-            ReadContext context) {
+            ReadContext context,
+            LongPredicate isDeleted) {
+        this.isDeleted = isDeleted;
+        this.firstLiveRow = LongStream.range(0, input.rowCount())
+                .filter(isDeleted.negate())
+                .findFirst()
+                .orElse(0);
         this.batches = input.batches(reading);
         this.selections = selections;
         this.record = record;
@@ -87,7 +100,7 @@ final class ParquetBatches {
         this.columns = context.columns();
     }
 
-    /** Returns null at the end. The file's first row is never in a block. */
+    /** Returns null at the end. The file's first live row is never in a block. */
     @Nullable
     Part next() throws IOException {
         while (true) {
@@ -180,11 +193,17 @@ final class ParquetBatches {
         private void fillBlock(long bytesMax) throws IOException {
             RowBlock block = new RowBlock(null, reading.partitionCount(), reading.sliceBytes());
             SlowRow slow = null;
+            long deleted = 0;
             try {
                 while (slow == null && rowsDone < batch.rowCount() && bytesDone < bytesMax) {
-                    slow = addRow(block);
-                    if (slow == null) {
-                        notePresent();
+                    if (isDeleted.test(batch.firstRow() + rowsDone)) {
+                        batch.skipRow();
+                        deleted++;
+                    } else {
+                        slow = addRow(block);
+                        if (slow == null) {
+                            notePresent();
+                        }
                     }
                     rowsDone++;
                 }
@@ -195,6 +214,9 @@ final class ParquetBatches {
                         found.set(i, present[i]);
                     }
                     parts.add(new Block(block, found));
+                }
+                if (deleted > 0) {
+                    parts.add(new Deleted(deleted));
                 }
             }
             if (slow != null) {
@@ -222,7 +244,7 @@ final class ParquetBatches {
                     ? cells[HASH_KEY]
                     : composed.hashKey(record.hashKeys(), this::cell, block.surprisingKeys());
             Cell value = record.fields().isEmpty() ? value() : composed.entity(record.fields(), this::cell);
-            if (batch.firstRow() + rowsDone == 0
+            if (batch.firstRow() + rowsDone == firstLiveRow
                     || cells[ENCODINGS].length > 0
                     || !rows.add(
                             block,

@@ -3,6 +3,7 @@ package dev.sluice.bulkload.input;
 import dev.sluice.bulkload.build.BadRowException;
 import dev.sluice.bulkload.build.BlockReading;
 import dev.sluice.bulkload.input.column.Cell;
+import dev.sluice.bulkload.input.lake.SnapshotFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -88,11 +89,17 @@ public interface ParquetInput extends Closeable {
         /** Moves to the next row. After an {@link IOException}, this row and the rest must be read with {@link #next}. */
         void readRow() throws IOException, BadRowException;
 
+        /** Like {@link #readRow}, but converts no values. */
+        void skipRow() throws IOException;
+
         /** Frees the memory. Batches must be released in order. */
         void release();
     }
 
     Column row();
+
+    /** The row as the file's lake table has it. Deleted rows are still read. Throws if the file does not fit the table's schema. */
+    Column rowOf(SnapshotFiles.View table) throws IOException;
 
     long rowCount();
 

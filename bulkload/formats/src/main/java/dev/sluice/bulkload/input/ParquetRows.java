@@ -24,6 +24,7 @@ import dev.sluice.bulkload.input.column.ExpiryParser;
 import dev.sluice.bulkload.input.column.Field;
 import dev.sluice.bulkload.input.column.ReadContext;
 import dev.sluice.bulkload.input.column.RecordCells;
+import dev.sluice.bulkload.input.lake.SnapshotFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,6 +41,7 @@ import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** Makes rows of the selected columns of a Parquet file, which an optional plugin decodes. */
@@ -56,6 +58,8 @@ final class ParquetRows implements BlockSource {
     private final ParquetRecord record;
     private final RecordCells cells;
     private final ReadContext context;
+    private final boolean isInTable;
+    private final LongPredicate isDeleted;
 
     /** In the order of the indexes that {@link ParquetBatches} defines. */
     private final List<ParquetInput.Selection> selections;
@@ -73,17 +77,23 @@ final class ParquetRows implements BlockSource {
     /** The selections that were not null in some row. */
     private final BitSet present = new BitSet();
 
-    static RowSource open(Path file, ReadContext context) throws IOException {
+    static ParquetInput.Provider plugin(Path file) throws IOException {
         if (PLUGIN == null) {
             throw new IOException(
                     file
                             + ": the Parquet reader is not installed; plugins/parquet is part of every package, but is not on the class path: reinstall Sluice");
         }
+        return PLUGIN;
+    }
+
+    /** The table is null for a plain file. */
+    static RowSource open(Path file, SnapshotFiles.@Nullable View table, ReadContext context) throws IOException {
+        ParquetInput.Provider plugin = plugin(file);
         long bytes = Files.size(file);
         AtomicReference<Path> temporaryDirectory = new AtomicReference<>(Path.of(System.getProperty("java.io.tmpdir")));
         ParquetInput input;
         try {
-            input = PLUGIN.open(file, temporaryDirectory::get);
+            input = plugin.open(file, temporaryDirectory::get);
         } catch (IOException e) {
             throw failure(file, e);
         }
@@ -91,7 +101,7 @@ final class ParquetRows implements BlockSource {
             input.close();
             return new NoRows(bytes);
         }
-        return new ParquetRows(file, bytes, input, temporaryDirectory, context);
+        return new ParquetRows(file, bytes, input, table, temporaryDirectory, context);
     }
 
     /** An empty data frame has no columns to select. */
@@ -116,6 +126,7 @@ final class ParquetRows implements BlockSource {
             Path file,
             long bytesTotal,
             ParquetInput input,
+            SnapshotFiles.@Nullable View table,
             AtomicReference<Path> temporaryDirectory,
             ReadContext context)
             throws IOException {
@@ -125,9 +136,11 @@ final class ParquetRows implements BlockSource {
         this.temporaryDirectory = temporaryDirectory;
         this.expiryParser = context.expiry();
         this.context = context;
+        this.isInTable = table != null;
+        this.isDeleted = table == null ? row -> false : table.isDeleted();
         this.cells = new RecordCells(context.columns());
         try {
-            this.columns = new ParquetColumns(input.row(), context);
+            this.columns = new ParquetColumns(table == null ? input.row() : input.rowOf(table), context);
             this.indexes = columns.indexes(context.columns());
             int declared = columns.names().indexOf(CellEncoding.COLUMN);
             this.record = ParquetRecord.of(indexes, declared);
@@ -185,7 +198,7 @@ final class ParquetRows implements BlockSource {
     public void prepare(BlockReading reading) {
         if (batches == null && line == 0) {
             batches = new ParquetBatches(
-                    input, selections, record, directoryFields, indexes.isExpireAt(), reading, context);
+                    input, selections, record, directoryFields, indexes.isExpireAt(), reading, context, isDeleted);
         }
     }
 
@@ -296,15 +309,29 @@ final class ParquetRows implements BlockSource {
         input.close();
     }
 
-    /** Returns null at the end, and if rows are not read in batches. */
+    /** Moves past deleted rows. Returns null at the end, and if rows are not read in batches. */
     private ParquetBatches.@Nullable Part nextPart() throws IOException {
-        if (part instanceof ParquetBatches.Undecoded rows && line == rows.to()) {
+        if (batches == null) {
+            skipDeleted(input.rowCount());
+            return null;
+        }
+        while (true) {
+            part = part == null ? batches.next() : part;
+            if (part instanceof ParquetBatches.Deleted deleted) {
+                line += deleted.rows();
+            } else if (!(part instanceof ParquetBatches.Undecoded rows) || !skipDeleted(rows.to())) {
+                return part;
+            }
             part = null;
         }
-        if (part == null && batches != null) {
-            part = batches.next();
+    }
+
+    /** Returns whether no row is left before the end. */
+    private boolean skipDeleted(long end) {
+        while (line < end && isDeleted.test(line)) {
+            line++;
         }
-        return part;
+        return line == end;
     }
 
     /** Moves to the next row, and returns false at the end. */
@@ -366,8 +393,18 @@ final class ParquetRows implements BlockSource {
 
     /** The schema does not list the keys of a map, so a misspelled one shows only at the end. */
     private void requireFound(int selection, int index) throws IOException {
-        if (!present.get(selection) && line > 0 && columns.isMapEntry(index)) {
-            throw new IOException("no row has " + columns.names().get(index) + ": check the spelling of the map key");
+        if (line == 0 || !columns.isMapEntry(index)) {
+            return;
+        }
+        String path = columns.names().get(index);
+        String error = "no row has " + path + ": check the spelling of the map key";
+        if (present.get(selection)) {
+            context.findings().onField(path);
+        } else if (isInTable) {
+            // The file may be older than the map.
+            context.findings().expectField(path, error);
+        } else {
+            throw new IOException(error);
         }
     }
 

@@ -11,6 +11,7 @@ import dev.sluice.bulkload.fileset.TableFacts;
 import dev.sluice.bulkload.input.column.ReadContext;
 import dev.sluice.bulkload.input.delimited.DelimitedRows;
 import dev.sluice.bulkload.input.json.JsonRows;
+import dev.sluice.bulkload.input.lake.LakeSnapshot;
 import dev.sluice.bulkload.input.text.InputBytes;
 import dev.sluice.bulkload.input.text.InputCompression;
 import java.io.IOException;
@@ -86,6 +87,22 @@ public final class RowReaders {
         return new InputFiles(files, format, options, mayBeEmpty, output);
     }
 
+    /** Reads a snapshot of the named lake table. The result counts as a source of {@link #openAll}. */
+    public static RowSource openTable(Path name, LakeSnapshot snapshot, ReadOptions options, boolean mayBeEmpty)
+            throws IOException {
+        return new InputFiles(name, snapshot, options, mayBeEmpty);
+    }
+
+    /** Present for a source of {@link #openTable}. */
+    public static Optional<LakeSnapshot> snapshotOf(RowSource rows) {
+        return ((InputFiles) rows).snapshot();
+    }
+
+    /** Returns the Parquet reader, or throws an error that names the file which needs it. */
+    public static ParquetInput.Provider parquetPlugin(Path file) throws IOException {
+        return ParquetRows.plugin(file);
+    }
+
     /** Returns the format indicated by the file's extension. Throws {@link IllegalArgumentException} for an unknown extension. */
     public static RowFormat formatOfName(Path file) {
         String name = InputCompression.withoutExtension(file.toString()).toLowerCase(Locale.ROOT);
@@ -113,7 +130,12 @@ public final class RowReaders {
                     .ifPresent(warnings::add);
         }
         if (result.duplicates() > 0) {
-            FileOrder.warning(filesOf(rows)).ifPresent(warnings::add);
+            if (rows.isOrdered()) {
+                FileOrder.warning(filesOf(rows)).ifPresent(warnings::add);
+            } else {
+                warnings.add(
+                        "the rows of a lake table have no order, so any row of a duplicate key may have been kept");
+            }
             Columns columns = ((InputFiles) rows).columns();
             if (columns.hasKeyTemplate() && columns.hashKeyParts().size() > 1) {
                 warnings.add(
@@ -172,7 +194,7 @@ public final class RowReaders {
 
     static RowSource open(RowFormat format, Path file, ReadContext context) throws IOException {
         return format == RowFormat.PARQUET
-                ? ParquetRows.open(file, context)
+                ? ParquetRows.open(file, null, context)
                 : open(format, InputBytes.open(file, context.options().encoding()), context);
     }
 

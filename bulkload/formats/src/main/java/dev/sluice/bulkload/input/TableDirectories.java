@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.input;
 
+import dev.sluice.bulkload.input.lake.LakeTables;
 import dev.sluice.bulkload.input.remote.StoreFileSystem;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -19,12 +20,14 @@ final class TableDirectories {
     /** The names that {@link #tableAt} looks up in every directory. */
     private static final List<String> MARKERS = List.of("_delta_log", ".hoodie", "metadata", "snapshot");
 
+    private static final String PARTS = "; --partition-filter selects partitions";
+
     private final Set<Path> checked = new HashSet<>();
 
-    /** @param export code that writes the current snapshot */
-    private record Table(String kind, String export) {
+    private record Table(String kind, String remedy) {
         static String withSpark(String format) {
-            return "spark.read.format(\"" + format + "\").load(<table>).write.parquet(<new directory>)";
+            return "export the current snapshot, e.g. with spark.read.format(\"" + format
+                    + "\").load(<table>).write.parquet(<new directory>), and build from the result";
         }
     }
 
@@ -60,15 +63,16 @@ final class TableDirectories {
 
     private static @Nullable Table tableAt(Path directory) throws IOException {
         if (Files.isDirectory(directory.resolve("_delta_log"))) {
-            return new Table(
-                    "a Delta Lake",
-                    Table.withSpark("delta") + " or polars.read_delta(<table>).write_parquet(<new file>)");
+            return new Table("a Delta Lake", "give the table's directory as the only input" + PARTS);
         }
         if (Files.isDirectory(directory.resolve(".hoodie"))) {
             return new Table("an Apache Hudi", Table.withSpark("hudi"));
         }
         if (has(directory.resolve("metadata"), "{v[0-9]*,[0-9]*-*}.metadata.json{,.gz}")) {
-            return new Table("an Apache Iceberg", Table.withSpark("iceberg"));
+            return new Table(
+                    "an Apache Iceberg",
+                    "give the table's current metadata/*.metadata.json as the only input, or its name with --catalog, or its directory if that has "
+                            + LakeTables.VERSION_HINT + PARTS);
         }
         if (has(directory.resolve("snapshot"), "snapshot-[0-9]*")
                 && has(directory.resolve("schema"), "schema-[0-9]*")) {
@@ -87,7 +91,6 @@ final class TableDirectories {
     }
 
     private static IOException refusal(String what, Table table) {
-        return new IOException(what + ", whose files include deleted and overwritten rows: export the current snapshot,"
-                + " e.g. with " + table.export + ", and build from the result");
+        return new IOException(what + ", whose files include deleted and overwritten rows: " + table.remedy);
     }
 }

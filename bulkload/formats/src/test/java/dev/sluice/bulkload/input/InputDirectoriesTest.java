@@ -134,7 +134,8 @@ class InputDirectoriesTest {
         for (Path input : List.of(table, table.getParent(), file.getParent(), file, linked)) {
             assertThatThrownBy(() -> read(input))
                     .hasMessageContaining(kind)
-                    .hasMessageContaining("export the current snapshot");
+                    .hasMessageContaining(
+                            kind.matches("Hudi|Paimon") ? "export the current snapshot" : "as the only input");
         }
         assertThat(read(write(table, "export.csv", CSV))).containsExactly("a||1|0");
     }

@@ -86,6 +86,12 @@ final class DecodedBatch implements ParquetInput.Batch {
     }
 
     @Override
+    public void skipRow() throws IOException {
+        rowsRead++;
+        skipToEndOfRow();
+    }
+
+    @Override
     public void release() {
         retired.forEach(DecodedPage::release);
         retired.clear();
@@ -102,11 +108,15 @@ final class DecodedBatch implements ParquetInput.Batch {
         for (int i = failed; i < columns.length; i++) {
             columns[i].cell.setNull();
         }
+        skipToEndOfRow();
+        return cause.inRow(firstRow + rowsRead, columns[failed].name);
+    }
+
+    private void skipToEndOfRow() throws IOException {
         for (DecodedEntries leaf : leaves) {
             leaf.skipRows(rowsRead, value);
             leaf.endRow(rowsRead);
         }
-        return cause.inRow(firstRow + rowsRead, columns[failed].name);
     }
 
     private static IOException tooLong() {

@@ -6,6 +6,7 @@ import dev.sluice.bulkload.build.BadRowException;
 import dev.sluice.bulkload.build.BlockReading;
 import dev.sluice.bulkload.input.ParquetInput;
 import dev.sluice.bulkload.input.column.Cell;
+import dev.sluice.bulkload.input.lake.SnapshotFiles;
 import dev.sluice.bulkload.input.remote.SelectiveChannel;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -64,6 +65,11 @@ final class ParquetFileReader implements ParquetInput {
     @Override
     public Column row() {
         return new Part("*", row, UnaryOperator.identity());
+    }
+
+    @Override
+    public Column rowOf(SnapshotFiles.View table) throws IOException {
+        return new Part("*", TableShapes.row(footer, table), UnaryOperator.identity());
     }
 
     @Override
@@ -210,7 +216,7 @@ final class ParquetFileReader implements ParquetInput {
 
         @Override
         public boolean isNested() {
-            return !(shape instanceof Shape.Leaf || shape instanceof RangeIndex);
+            return !(shape instanceof Shape.Leaf || shape instanceof RangeIndex || shape instanceof ConstantShape);
         }
 
         @Override
@@ -220,7 +226,8 @@ final class ParquetFileReader implements ParquetInput {
 
         @Override
         public boolean lacksTimeZone() {
-            return shape instanceof Shape.Leaf leaf && TimeFormats.lacksTimeZone(leaf.column);
+            Shape typed = shape instanceof ConstantShape constant ? constant.prototype : shape;
+            return typed instanceof Shape.Leaf leaf && TimeFormats.lacksTimeZone(leaf.column);
         }
 
         @Override
@@ -233,7 +240,15 @@ final class ParquetFileReader implements ParquetInput {
         @Override
         public Column field(int index) {
             Shape.Struct struct = (Shape.Struct) shape;
-            return new Part(struct.group.children().get(index).path(), struct.fields.get(index), inMaps);
+            Shape field = struct.fields.get(index) instanceof ConstantShape.InStruct wrapped
+                    ? wrapped.field
+                    : struct.fields.get(index);
+            return new Part(
+                    struct.group.children().get(index).path(),
+                    field,
+                    field.leaves.isEmpty() && struct.mayBeNull()
+                            ? part -> inMaps.apply(new ConstantShape.InStruct(struct, part))
+                            : inMaps);
         }
 
         @Override
@@ -263,9 +278,16 @@ final class ParquetFileReader implements ParquetInput {
             if (shape instanceof RangeIndex) {
                 return shape;
             }
+            if (shape instanceof ConstantShape constant) {
+                return constant.formattedAs(asExpiry(constant.prototype, form, TableFormats.PLAIN));
+            }
             if (!(shape instanceof Shape.Leaf leaf)) {
                 throw new IOException("column " + name + " is nested, and cannot be a TTL or an expiry time");
             }
+            return asExpiry(leaf, form, footer);
+        }
+
+        private static Shape.Leaf asExpiry(Shape.Leaf leaf, Form form, Footer footer) throws IOException {
             ValueFormat.Writer writer = form == Form.TTL
                     ? TimeFormats.ttl(leaf.column, footer)
                     : TimeFormats.expiryTime(leaf.column, footer);

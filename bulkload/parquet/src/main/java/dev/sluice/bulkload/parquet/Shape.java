@@ -11,6 +11,9 @@ import java.util.stream.Stream;
 
 /** The structure of a value, which is reassembled from the entries of its leaf columns. Each method consumes exactly one value. */
 abstract class Shape {
+    /** The definition level of a group that a lake table has, but this file lacks. */
+    static final int NEVER_DEFINED = Integer.MAX_VALUE;
+
     /** The leaf columns, of which the first shows where nulls are and where lists end. */
     final List<SchemaNode> leaves;
 
@@ -42,7 +45,7 @@ abstract class Shape {
 
     /** Consumes the value unless it is defined up to the level, and returns the level to which it is. */
     final int skipUnlessDefined(int level, Source source) throws IOException {
-        if (level == 0) {
+        if (level == 0 || level == NEVER_DEFINED) {
             return 0;
         }
         int found = source.reader(leaves.get(0)).definition();
@@ -119,9 +122,15 @@ abstract class Shape {
             }
         }
 
+        /** Whether the columns must be read to tell in which rows, or how often, the struct is present. */
+        boolean mayBeNull() {
+            return !leaves.isEmpty() && group.definition() > 0;
+        }
+
         @Override
         boolean json(Source source) throws IOException {
-            if (!leaves.isEmpty() && skipUnlessDefined(group.definition(), source) < group.definition()) {
+            if (group.definition() == NEVER_DEFINED
+                    || (mayBeNull() && skipUnlessDefined(group.definition(), source) < group.definition())) {
                 return false;
             }
             source.out().add('{');
@@ -164,7 +173,7 @@ abstract class Shape {
     }
 
     static final class ListOf extends Repeated {
-        private final Shape element;
+        final Shape element;
 
         ListOf(SchemaNode repeated, Shape element) {
             super(repeated, element.leaves, "[]");

@@ -56,14 +56,7 @@ final class TimeFormats {
     static @Nullable ValueFormat stored(SchemaNode column, Footer footer) {
         Instants instants = instants(column);
         if (instants != null) {
-            ValueFormat.Writer finite = finite(column, instants, footer.metadata());
-            return ValueFormat.quoted((value, out) -> {
-                if (instants.isInfinite(value)) {
-                    out.add(value.number < 0 ? "-infinity" : "infinity");
-                } else {
-                    finite.write(value, out);
-                }
-            });
+            return orInfinity(instants, finite(column, instants, footer.metadata(), isUtcTimestamp(column)));
         }
         long unit = timeUnit(column);
         if (unit != 0) {
@@ -80,6 +73,29 @@ final class TimeFormats {
                 ? ValueFormat.quoted((value, out) -> TimeText.interval(
                         value.littleEndian(0, 4), value.littleEndian(4, 4), value.littleEndian(8, 4), out))
                 : null;
+    }
+
+    /** Reads timestamps or dates as the timestamps of a lake table's type. Returns null for other columns. */
+    static @Nullable ValueFormat timestamp(SchemaNode column, Footer footer, boolean isUtc, boolean hasNanos) {
+        Instants stored = instants(column);
+        if (stored == null || (isDate(column) && isUtc)) {
+            return null;
+        }
+        Instants instants = hasNanos
+                ? stored
+                : new Instants(stored.seconds, value -> stored.nanos.applyAsLong(value) / 1000 * 1000, stored.infinity);
+        ValueFormat.Writer finite = finite(column, instants, footer.metadata(), isUtc);
+        ValueFormat.Writer midnight = (value, out) -> {
+            finite.write(value, out);
+            out.add(" 00:00:00");
+        };
+        return orInfinity(instants, isDate(column) ? midnight : finite);
+    }
+
+    /** Reads times without a zone, whatever their annotation. Returns null for other columns. */
+    static @Nullable ValueFormat localTime(SchemaNode column) {
+        long unit = timeUnit(column);
+        return unit == 0 ? null : ValueFormat.quoted((value, out) -> TimeText.timeOfUnits(value.number, unit, out));
     }
 
     /** Returns the writer of a duration's seconds, or null if the column has no unit. */
@@ -121,7 +137,18 @@ final class TimeFormats {
         return isDate(column) || (column.is(_Fields.TIMESTAMP) && !isUtcTimestamp(column));
     }
 
-    private static ValueFormat.Writer finite(SchemaNode column, Instants instants, Map<String, String> metadata) {
+    private static ValueFormat orInfinity(Instants instants, ValueFormat.Writer finite) {
+        return ValueFormat.quoted((value, out) -> {
+            if (instants.isInfinite(value)) {
+                out.add(value.number < 0 ? "-infinity" : "infinity");
+            } else {
+                finite.write(value, out);
+            }
+        });
+    }
+
+    private static ValueFormat.Writer finite(
+            SchemaNode column, Instants instants, Map<String, String> metadata, boolean isUtc) {
         // Spark 2, and later versions in their legacy mode, count days in the Julian calendar before 1582.
         boolean isInt96 = column.element().getType() == Type.INT96;
         String spark = metadata.getOrDefault("org.apache.spark.version", "");
@@ -135,7 +162,7 @@ final class TimeFormats {
         boolean isJulian = isLegacy && !lacksTimeZone(column);
         boolean isAmbiguous =
                 isJulian && !UTC_NAMES.contains(metadata.getOrDefault("org.apache.spark.timeZone", "UTC"));
-        String zone = isUtcTimestamp(column) ? "+00" : "";
+        String zone = isUtc ? "+00" : "";
         return (value, out) -> {
             long seconds = instants.seconds.of(value);
             if (isAmbiguous && seconds < UNIX_SECONDS_OF_1900) {
@@ -233,7 +260,7 @@ final class TimeFormats {
         return unit.isSetMILLIS() ? MILLIS : unit.isSetMICROS() ? MICROS : unit.isSetNANOS() ? NANOS_PER_SECOND : 0;
     }
 
-    private static boolean isDate(SchemaNode column) {
+    static boolean isDate(SchemaNode column) {
         return column.element().getType() == Type.INT32 && (column.is(_Fields.DATE) || column.is(ConvertedType.DATE));
     }
 

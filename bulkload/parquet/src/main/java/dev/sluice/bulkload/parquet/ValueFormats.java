@@ -32,7 +32,7 @@ final class ValueFormats {
 
     static ValueFormat of(SchemaNode column, Footer footer, WriterTypes types) throws IOException {
         Type type = column.element().getType();
-        if (column.is(_Fields.DECIMAL) || column.is(ConvertedType.DECIMAL)) {
+        if (isDecimal(column)) {
             return decimal(column);
         }
         ValueFormat temporal = TimeFormats.stored(column, footer);
@@ -55,7 +55,18 @@ final class ValueFormats {
         };
     }
 
-    private static ValueFormat floating(ToDoubleFunction<Value> number, boolean isSingle) {
+    static boolean isDecimal(SchemaNode column) {
+        return column.is(_Fields.DECIMAL) || column.is(ConvertedType.DECIMAL);
+    }
+
+    static int scale(SchemaNode decimal) {
+        SchemaElement element = decimal.element();
+        return decimal.is(_Fields.DECIMAL)
+                ? element.getLogicalType().getDECIMAL().getScale()
+                : element.getScale();
+    }
+
+    static ValueFormat floating(ToDoubleFunction<Value> number, boolean isSingle) {
         return new ValueFormat(
                 (value, out) -> out.add(FloatText.plain(number.applyAsDouble(value), isSingle)),
                 (value, out) -> out.add(FloatText.json(number.applyAsDouble(value), isSingle)));
@@ -67,7 +78,7 @@ final class ValueFormats {
     }
 
     /** A conversion need not keep the sign of NaN. */
-    private static double ofSingle(int bits) {
+    static double ofSingle(int bits) {
         return Math.copySign((double) Float.intBitsToFloat(bits), bits);
     }
 
@@ -94,9 +105,7 @@ final class ValueFormats {
 
     private static ValueFormat decimal(SchemaNode column) {
         SchemaElement element = column.element();
-        int scale = column.is(_Fields.DECIMAL)
-                ? element.getLogicalType().getDECIMAL().getScale()
-                : element.getScale();
+        int scale = scale(column);
         boolean isInteger = element.getType() == Type.INT32 || element.getType() == Type.INT64;
         long unit = isInteger && scale >= 0 && scale <= LONG_SCALE_MAX
                 ? BigInteger.TEN.pow(scale).longValue()

@@ -1,0 +1,24 @@
+package dev.sluice.bulkload.input.lake;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A Parquet file of a snapshot.
+ *
+ * @param partitionValues the constants that replace the file's own values, by field id
+ * @param deletes null if no row is deleted
+ */
+public record LakeFile(
+        Path path,
+        Map<Integer, @Nullable Object> partitionValues,
+        @Nullable Deletes deletes) {
+    /** The deleted rows of a whole table may exceed the memory, so they are loaded for a few files at a time, on any thread. */
+    public interface Deletes {
+        /** Returns a thread-safe test for row positions, which count from 0. */
+        LongPredicate load(Path temporaryDirectory) throws IOException;
+    }
+}

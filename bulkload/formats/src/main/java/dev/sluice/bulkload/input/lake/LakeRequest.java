@@ -1,0 +1,20 @@
+package dev.sluice.bulkload.input.lake;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * What the user wants of a table.
+ *
+ * @param snapshot a version, a snapshot id, a branch or a tag; empty for the current snapshot
+ * @param partitions the accepted values of some partition columns
+ */
+public record LakeRequest(Optional<String> snapshot, Map<String, List<String>> partitions, Stores stores) {
+    /** Opens the stores that a table's metadata refers to. */
+    public interface Stores {
+        Path pathOf(String uri) throws IOException;
+    }
+}

@@ -1,0 +1,63 @@
+package dev.sluice.bulkload.input.lake;
+
+import dev.sluice.bulkload.work.Futures;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
+
+/** Hands out the files of a snapshot in order, and loads the deleted rows of the next few in the background. */
+public final class SnapshotFiles implements Closeable {
+    /** At two requests of 30 ms each, this sustains 260 files per second. Each file holds at most about one bit per row. */
+    private static final int FILES_AHEAD = 16;
+
+    private final LakeSnapshot snapshot;
+    private final TreeMap<Integer, Future<LongPredicate>> loading = new TreeMap<>();
+    private final ExecutorService loaders = Executors.newFixedThreadPool(FILES_AHEAD, task -> {
+        Thread thread = new Thread(task, "lake-deletes");
+        thread.setDaemon(true);
+        return thread;
+    });
+
+    /** What turns the rows of one data file into rows of its table. */
+    public record View(TableSchema schema, Map<Integer, @Nullable Object> partitionValues, LongPredicate isDeleted) {}
+
+    public SnapshotFiles(LakeSnapshot snapshot) {
+        this.snapshot = snapshot;
+    }
+
+    public LakeSnapshot snapshot() {
+        return snapshot;
+    }
+
+    public View view(int index, Optional<Path> temporaryDirectory) throws IOException {
+        List<LakeFile> files = snapshot.files();
+        Path temporary = temporaryDirectory.orElseGet(() -> Path.of(System.getProperty("java.io.tmpdir")));
+        loading.headMap(index).clear();
+        for (int i = index; i < Math.min(files.size(), index + FILES_AHEAD); i++) {
+            LakeFile.Deletes deletes = files.get(i).deletes();
+            if (deletes != null && !loading.containsKey(i)) {
+                loading.put(i, loaders.submit(() -> deletes.load(temporary)));
+            }
+        }
+        Future<LongPredicate> deleted = loading.get(index);
+        return new View(
+                snapshot.schema(),
+                files.get(index).partitionValues(),
+                deleted == null ? row -> false : Futures.await(deleted));
+    }
+
+    @Override
+    public void close() throws IOException {
+        loaders.shutdownNow();
+        snapshot.resources().close();
+    }
+}

@@ -1,0 +1,161 @@
+package dev.sluice.bulkload.lake;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.sluice.bulkload.input.lake.LakeFile;
+import dev.sluice.bulkload.input.lake.LakeFormats;
+import dev.sluice.bulkload.input.lake.LakeRequest;
+import dev.sluice.bulkload.input.lake.LakeSnapshot;
+import dev.sluice.bulkload.input.lake.TableSchema;
+import io.delta.kernel.Snapshot;
+import io.delta.kernel.SnapshotBuilder;
+import io.delta.kernel.TableManager;
+import io.delta.kernel.data.FilteredColumnarBatch;
+import io.delta.kernel.data.Row;
+import io.delta.kernel.defaults.engine.DefaultEngine;
+import io.delta.kernel.engine.Engine;
+import io.delta.kernel.exceptions.UnsupportedProtocolVersionException;
+import io.delta.kernel.exceptions.UnsupportedTableFeatureException;
+import io.delta.kernel.internal.InternalScanFileUtils;
+import io.delta.kernel.internal.actions.AddFile;
+import io.delta.kernel.internal.actions.DeletionVectorDescriptor;
+import io.delta.kernel.internal.deletionvectors.DeletionVectorUtils;
+import io.delta.kernel.utils.CloseableIterator;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** Lists one snapshot of a Delta table with Delta Kernel. */
+final class DeltaTable {
+    /** Kernel accepts further features, whose effect on the rows only its own Parquet reader would apply. */
+    private static final Set<String> READER_FEATURES = Set.of(
+            "columnMapping",
+            "deletionVectors",
+            "timestampNtz",
+            "typeWidening",
+            "typeWidening-preview",
+            "v2Checkpoint",
+            "vacuumProtocolCheck",
+            "variantType",
+            "variantType-preview",
+            "variantShredding",
+            "variantShredding-preview");
+
+    private static final String COMMIT_COORDINATOR = "delta.coordinatedCommits.commitCoordinator-preview";
+
+    private final TableFiles files;
+    private final Engine engine;
+    private final Map<String, LakeFile> listed = new TreeMap<>();
+
+    /** Two copies of a table share its id, and may reach the same version with different rows. */
+    private long digestOfFiles;
+
+    DeltaTable(Path directory, TableFiles files) {
+        this.files = files;
+        this.engine = DefaultEngine.create(new DeltaFileIo(files));
+        files.relocate(DeltaFileIo.ROOT, directory);
+    }
+
+    LakeSnapshot snapshot(LakeRequest request) throws IOException {
+        Snapshot snapshot = load(request.snapshot());
+        requireSupported(snapshot);
+        TableSchema schema = DeltaSchema.of(snapshot);
+        DeltaPartitions partitions =
+                new DeltaPartitions(schema, snapshot.getPartitionColumnNames(), request.partitions());
+        try (CloseableIterator<FilteredColumnarBatch> batches =
+                snapshot.getScanBuilder().build().getScanFiles(engine)) {
+            while (batches.hasNext()) {
+                try (CloseableIterator<Row> rows = batches.next().getRows()) {
+                    while (rows.hasNext()) {
+                        add(rows.next(), partitions);
+                    }
+                }
+            }
+        }
+        String label = "Delta version " + snapshot.getVersion();
+        String identity = String.join(
+                " ",
+                label,
+                snapshot.getMetadata().getId(),
+                Long.toHexString(digestOfFiles),
+                snapshot.getMetadata().getSchemaString());
+        return new LakeSnapshot(
+                label, identity, schema, List.copyOf(listed.values()), partitions.warnings(), files::releaseDownloads);
+    }
+
+    private Snapshot load(Optional<String> version) throws IOException {
+        SnapshotBuilder builder = TableManager.loadSnapshot(DeltaFileIo.ROOT);
+        if (version.isPresent() && !version.get().matches("[0-9]{1,18}")) {
+            throw new IOException("--snapshot=" + version.get() + ": expected the number of a Delta version");
+        }
+        try {
+            return (version.isPresent() ? builder.atVersion(Long.parseLong(version.get())) : builder).build(engine);
+        } catch (RuntimeException e) {
+            // Kernel has no exception types for some of its limits.
+            String reason = Failures.describe(e);
+            if (reason.contains("catalogManaged")) {
+                throw Failures.unsupported("is a catalog-managed table (catalogManaged)");
+            }
+            if (e instanceof UnsupportedTableFeatureException
+                    || e instanceof UnsupportedProtocolVersionException
+                    || reason.contains("data type")) {
+                throw new IOException(reason + " Instead, " + LakeFormats.SPARK_REMEDY, e);
+            }
+            throw e;
+        }
+    }
+
+    private static void requireSupported(Snapshot snapshot) throws IOException {
+        for (String feature : snapshot.getProtocol().getReaderFeatures()) {
+            if (!READER_FEATURES.contains(feature)) {
+                throw Failures.unsupported("has the table feature " + feature);
+            }
+        }
+        if (snapshot.getTableProperties().containsKey(COMMIT_COORDINATOR)) {
+            throw Failures.unsupported("has coordinated commits");
+        }
+    }
+
+    private void add(Row scanned, DeltaPartitions partitions) throws IOException {
+        Map<Integer, @Nullable Object> values = partitions.parse(InternalScanFileUtils.getPartitionValues(scanned));
+        if (!partitions.accepts(values)) {
+            return;
+        }
+        String path = new AddFile(scanned.getStruct(InternalScanFileUtils.ADD_FILE_ORDINAL)).getPath();
+        DeletionVectorDescriptor vector = InternalScanFileUtils.getDeletionVectorDescriptorFromRow(scanned);
+        if (listed.put(
+                        path,
+                        new LakeFile(
+                                files.expect(location(URI.create(path))),
+                                values,
+                                vector == null ? null : deletes(vector, files, engine)))
+                != null) {
+            throw new IOException("is corrupt: its log has " + path + " twice, with different deletion vectors");
+        }
+        digestOfFiles += UUID.nameUUIDFromBytes((path + (vector == null ? "" : vector.getUniqueId())).getBytes(UTF_8))
+                .getLeastSignificantBits();
+    }
+
+    private static LakeFile.Deletes deletes(DeletionVectorDescriptor vector, TableFiles files, Engine engine)
+            throws IOException {
+        Path stored = vector.isOnDisk() && vector.getCardinality() > 0
+                ? files.expect(vector.getAbsolutePath(DeltaFileIo.ROOT))
+                : files.table();
+        return temporary -> Failures.explained(
+                stored, () -> DeletionVectorUtils.loadNewDvAndBitmap(engine, DeltaFileIo.ROOT, vector)._2)::contains;
+    }
+
+    private static String location(URI logged) {
+        if (logged.isAbsolute()) {
+            return logged.getScheme() + ":" + logged.getSchemeSpecificPart();
+        }
+        return logged.getPath().startsWith("/") ? logged.getPath() : DeltaFileIo.ROOT + "/" + logged.getPath();
+    }
+}

@@ -1,0 +1,179 @@
+package dev.sluice.bulkload.lake;
+
+import dev.sluice.bulkload.input.lake.LakeFile;
+import dev.sluice.bulkload.input.lake.LakeRequest;
+import dev.sluice.bulkload.input.lake.LakeSnapshot;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import org.apache.iceberg.BaseTable;
+import org.apache.iceberg.ContentFile;
+import org.apache.iceberg.DeleteFile;
+import org.apache.iceberg.FileContent;
+import org.apache.iceberg.FileFormat;
+import org.apache.iceberg.FileScanTask;
+import org.apache.iceberg.PartitionField;
+import org.apache.iceberg.Schema;
+import org.apache.iceberg.SchemaParser;
+import org.apache.iceberg.Snapshot;
+import org.apache.iceberg.SnapshotRef;
+import org.apache.iceberg.StaticTableOperations;
+import org.apache.iceberg.Table;
+import org.apache.iceberg.TableMetadata;
+import org.apache.iceberg.TableProperties;
+import org.apache.iceberg.TableScan;
+import org.apache.iceberg.deletes.PositionDeleteIndex;
+import org.apache.iceberg.expressions.Expression;
+import org.apache.iceberg.io.CloseableIterable;
+import org.jspecify.annotations.Nullable;
+
+/** Lists one snapshot of an Iceberg table with Iceberg's core library. */
+final class IcebergTable {
+    /** The library also opens drafts of the next version. */
+    private static final int FORMAT_VERSION_MAX = 3;
+
+    private static final int MANIFEST_THREADS = 8;
+
+    private final TableMetadata metadata;
+    private final TableFiles files;
+    private final PositionDeleteFiles positions = new PositionDeleteFiles();
+    private final Map<String, Path> deleteFiles = new HashMap<>();
+
+    IcebergTable(TableMetadata metadata, TableFiles files) {
+        this.metadata = metadata;
+        this.files = files;
+    }
+
+    LakeSnapshot snapshot(LakeRequest request) throws IOException {
+        if (metadata.formatVersion() > FORMAT_VERSION_MAX) {
+            throw Failures.unsupported("has Iceberg format version " + metadata.formatVersion());
+        }
+        if (!metadata.encryptionKeys().isEmpty()) {
+            throw Failures.unsupported("has encrypted files");
+        }
+        Table table =
+                new BaseTable(new StaticTableOperations(metadata, new IcebergFileIo(files)), "table", report -> {});
+        TableScan chosen = choose(table, request.snapshot().orElse(SnapshotRef.MAIN_BRANCH));
+        Snapshot snapshot = chosen.snapshot();
+        Schema schema = chosen.schema();
+        // For the current snapshot, the library binds filters to the current schema, however it was chosen.
+        TableScan scan = Objects.equals(snapshot, table.currentSnapshot()) ? table.newScan() : chosen;
+        List<LakeFile> listed =
+                list(scan, new IcebergFilter(metadata.specs(), schema, scan.schema(), request.partitions()));
+
+        String label = snapshot == null ? "the empty Iceberg snapshot" : "Iceberg snapshot " + snapshot.snapshotId();
+        String nameMapping = metadata.property(TableProperties.DEFAULT_NAME_MAPPING, "");
+        String identity = String.join(
+                " ",
+                label,
+                Objects.requireNonNullElse(metadata.uuid(), metadata.location()),
+                SchemaParser.toJson(schema),
+                nameMapping);
+        return new LakeSnapshot(label, identity, IcebergSchema.of(schema, nameMapping), listed, List.of(), () -> {
+            try (positions) {
+                files.releaseDownloads();
+            }
+        });
+    }
+
+    /** As in Spark, a branch has the table's current schema, and a tag or an id has the schema of its snapshot. */
+    private static TableScan choose(Table table, String wanted) throws IOException {
+        for (Snapshot snapshot : table.snapshots()) {
+            if (Long.toString(snapshot.snapshotId()).equals(wanted)) {
+                return table.newScan().useSnapshot(snapshot.snapshotId());
+            }
+        }
+        if (!wanted.equals(SnapshotRef.MAIN_BRANCH) && !table.refs().containsKey(wanted)) {
+            throw new IOException(
+                    "--snapshot=" + wanted + ": the table has no such snapshot id, branch or tag; it may have expired");
+        }
+        return table.newScan().useRef(wanted);
+    }
+
+    private List<LakeFile> list(TableScan scan, IcebergFilter filter) throws IOException {
+        List<LakeFile> listed = new ArrayList<>();
+        ExecutorService readers = Executors.newFixedThreadPool(MANIFEST_THREADS);
+        try (CloseableIterable<FileScanTask> tasks =
+                filter.applyTo(scan).planWith(readers).planFiles()) {
+            for (FileScanTask task : tasks) {
+                if (task.residual().op() == Expression.Operation.FALSE) {
+                    continue;
+                }
+                filter.requireWholeFile(task);
+                listed.add(new LakeFile(expect(task.file(), FileFormat.PARQUET), partitionValues(task), deletes(task)));
+            }
+        } finally {
+            readers.shutdownNow();
+        }
+        listed.sort(Comparator.comparing(LakeFile::path));
+        return listed;
+    }
+
+    private Path expect(ContentFile<?> file, FileFormat format) throws IOException {
+        String example = " (" + file.location() + ")";
+        if (file.content() == FileContent.EQUALITY_DELETES) {
+            throw Failures.unsupported("has equality deletes" + example);
+        }
+        if (file.format() != format) {
+            throw Failures.unsupported("has " + file.format() + " files" + example);
+        }
+        if (file.keyMetadata() != null && file.keyMetadata().hasRemaining()) {
+            throw Failures.unsupported("has encrypted files" + example);
+        }
+        return files.expect(file.location());
+    }
+
+    private static Map<Integer, @Nullable Object> partitionValues(FileScanTask task) {
+        Map<Integer, @Nullable Object> values = new TreeMap<>();
+        List<PartitionField> fields = task.spec().fields();
+        for (int i = 0; i < fields.size(); i++) {
+            // The library reads no value for a column that the current schema lacks.
+            if (fields.get(i).transform().isIdentity()
+                    && task.spec().schema().findField(fields.get(i).sourceId()) != null) {
+                values.put(
+                        fields.get(i).sourceId(),
+                        IcebergSchema.constant(task.file().partition().get(i, Object.class)));
+            }
+        }
+        return values;
+    }
+
+    private LakeFile.@Nullable Deletes deletes(FileScanTask task) throws IOException {
+        List<Path> positionFiles = new ArrayList<>();
+        LakeFile.Deletes vector = null;
+        for (DeleteFile file : task.deletes()) {
+            if (file.format() == FileFormat.PUFFIN) {
+                vector = vector(expect(file, FileFormat.PUFFIN), file);
+            } else {
+                Path known = deleteFiles.get(file.location());
+                if (known == null) {
+                    known = expect(file, FileFormat.PARQUET);
+                    deleteFiles.put(file.location(), known);
+                }
+                positionFiles.add(known);
+            }
+        }
+        // A deletion vector includes all earlier position deletes.
+        return vector != null || positionFiles.isEmpty()
+                ? vector
+                : positions.register(task.file().location(), positionFiles);
+    }
+
+    private LakeFile.Deletes vector(Path path, DeleteFile vector) {
+        return temporary -> Failures.explained(path, () -> {
+            try (SeekableFile file = files.open(path)) {
+                file.seek(vector.contentOffset());
+                return PositionDeleteIndex.deserialize(
+                        file.readNBytes(Math.toIntExact(vector.contentSizeInBytes())), vector)::isDeleted;
+            }
+        });
+    }
+}

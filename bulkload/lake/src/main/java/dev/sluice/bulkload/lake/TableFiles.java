@@ -1,0 +1,124 @@
+package dev.sluice.bulkload.lake;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.sluice.bulkload.input.lake.LakeRequest;
+import dev.sluice.bulkload.input.remote.StoreFileSystem;
+import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Finds and reads the files that a table's metadata names, through Sluice's own stores. Locations have no percent-encoding. Thread-safe. */
+final class TableFiles {
+    private static final Pattern STORE = Pattern.compile("([a-z][a-z0-9+.-]*):(?://([^/]*))?(/.*)", Pattern.DOTALL);
+    private static final Pattern LOCAL = Pattern.compile("^file:(//(localhost)?)?");
+    private static final Pattern HADOOP_S3 = Pattern.compile("^s3[an]://");
+    private static final Pattern REDUNDANT = Pattern.compile("^(\\./)+|(?<=[^:/]/)(\\.?/)+");
+
+    private final Path table;
+    private final LakeRequest.Stores stores;
+
+    /** The root directories of the stores in use, by their URI. */
+    private final Map<String, Path> roots = new HashMap<>();
+
+    private final Set<Path> downloaded = new HashSet<>();
+    private final Set<Path> expected = new LinkedHashSet<>();
+    private Path home;
+    private @Nullable String formerHome;
+
+    TableFiles(Path table, LakeRequest.Stores stores) {
+        this.table = table;
+        this.stores = stores;
+        this.home = table;
+        if (StoreFileSystem.isRemote(table)) {
+            Path root = table.resolve("/");
+            roots.put(root.toString(), root);
+        }
+    }
+
+    Path table() {
+        return table;
+    }
+
+    /** From now on, what the metadata places below a location is read from a directory. */
+    synchronized void relocate(String location, Path directory) {
+        formerHome = normalized(location + "/");
+        home = directory;
+    }
+
+    static boolean isBelow(String location, String directory) {
+        return normalized(location + "/").startsWith(normalized(directory + "/"));
+    }
+
+    synchronized Path resolve(String location) throws IOException {
+        String name = normalized(location);
+        if (formerHome != null && name.startsWith(formerHome)) {
+            return home.resolve(name.substring(formerHome.length()));
+        }
+        Matcher uri = STORE.matcher(name);
+        if (!uri.matches()) {
+            if (StoreFileSystem.isRemote(home) && (location.startsWith("file:") || !name.startsWith("/"))) {
+                throw new IOException("refers to the local file " + location + ", which a remote table may not do");
+            }
+            return home.getFileSystem().getPath(name);
+        }
+        String store = uri.group(1) + "://" + Objects.requireNonNullElse(uri.group(2), "");
+        Path root = roots.get(store + "/");
+        if (root == null) {
+            // The cluster's store arguments depend on the path.
+            String encoded =
+                    URLEncoder.encode(uri.group(3), UTF_8).replace("+", "%20").replace("%2F", "/");
+            root = stores.pathOf(store + encoded).resolve("/");
+            roots.put(store + "/", root);
+        }
+        return root.resolve(uri.group(3));
+    }
+
+    /** Resolves a file that the build will need, and starts to check that it exists. */
+    synchronized Path expect(String location) throws IOException {
+        Path file = resolve(location);
+        expected.add(file);
+        StoreFileSystem.willLookUp(file);
+        return file;
+    }
+
+    synchronized void requireExpected() throws IOException {
+        for (Path file : expected) {
+            var unused = Files.size(file);
+        }
+        expected.clear();
+    }
+
+    /** A remote file stays in the download cache, because the libraries read some files many times. */
+    SeekableFile open(Path file) throws IOException {
+        SeekableFile opened = new SeekableFile(FileChannel.open(file));
+        synchronized (this) {
+            downloaded.add(file);
+        }
+        return opened;
+    }
+
+    synchronized void releaseDownloads() throws IOException {
+        for (Path file : downloaded) {
+            StoreFileSystem.release(file);
+        }
+        downloaded.clear();
+    }
+
+    private static String normalized(String location) {
+        String name =
+                HADOOP_S3.matcher(LOCAL.matcher(location).replaceFirst("")).replaceFirst("s3://");
+        return REDUNDANT.matcher(name).replaceAll("");
+    }
+}
