@@ -121,6 +121,22 @@ groups:
           summary: "The data of {{ $labels.app_name }} is {{ $value | humanizeDuration }} old"
           description: "'load_history -a {{ $labels.app_name }}' shows whether a load failed, is held, was rolled back or never started. The app env bulk_load.max_data_age_seconds sets the limit."
 
+      - alert: SluiceReplaceMissing
+        expr: abs(replace_age_seconds) > replace_age_max_seconds and on(instance) meta_is_leader == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The last replace of {{ $labels.app_name }} is {{ $value | humanizeDuration }} old"
+          description: "Check the job that replaces the app, and 'load_history -a {{ $labels.app_name }}'. The app env bulk_load.max_replace_age_seconds sets the limit."
+
+      - alert: SluiceQuotaNearlyUsed
+        expr: app_quota_used_bytes / app_quota_bytes > 0.9
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.app_name }} uses {{ $value | humanizePercentage }} of its quota"
+          description: "Loads and writes beyond the quota are refused. Delete rows and compact the app, keep fewer generations, or raise the app env limits.quota_bytes."
+
       - alert: SluiceCheckpointOld
         expr: checkpoint_age_seconds > 26 * 3600 and on(instance) meta_is_leader == 1
         labels: {severity: warning}

@@ -154,6 +154,10 @@ struct AppInfo {
     // Sluice extensions.
     1001: optional bool restoreFailed;  // it refuses all clients until it is restored again
     1010: optional bool partlyLoaded;   // its last load is visible in only some partitions, and will not continue
+    1020: optional i64 diskBytes;       // of all replicas on live servers; absent until a server has measured them
+    1021: optional i64 quotaUsedBytes;  // the part of diskBytes that a quota counts
+    1022: optional string accessWarning; // why its access lists are probably not what was intended
+    1023: optional string overdue;      // which of its data is older than its envs allow
 }
 
 struct CreateAppOptions {
@@ -176,6 +180,7 @@ struct CreateAppResponse {
     2: i32 appid;
     100: optional string hintMessage;   // Sluice extension, only with an error
     101: optional i64 loadId;           // Sluice extension: the load of a restore
+    102: optional bool hasCurrentLists; // Sluice extension: a restored app has the present access lists of its original
 }
 
 struct DropAppOptions {

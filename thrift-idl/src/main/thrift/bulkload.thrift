@@ -209,6 +209,7 @@ struct QueryLoadTargetRequest {
     4: optional map<string, string> envs; // to validate, and to compare with those of the app
     5: optional i64 asOfMs;          // with exportCheck: asks for a verdict
     6: optional ExportCheck exportCheck;
+    35: optional bool wantsRoots;
 }
 
 // A directory in one of the cluster's block stores.
@@ -252,6 +253,8 @@ struct QueryLoadTargetResponse {
     20: i32 knownNodes;              // liveNodes, and the servers that are down but not draining
     25: list<string> loadedFields = []; // the columns with values in the tables that the app serves
     30: bool loadsAreOutdated;       // the app may not serve the last successful one of loads: rows or later loads were lost
+    35: optional list<string> permittedApps; // the apps about which the client may ask; absent: any name
+    36: optional list<string> roots; // with wantsRoots: the local directories for the app's sets and checkpoints
 }
 
 // Sluice extension, since format version 8: `sluice load` names the finished files of a set that it is still building, so that the replicas

@@ -143,12 +143,18 @@ struct DiskHealth {
     8: optional ReadHealth reads;    // absent from older releases, which also ignore it
 }
 
+struct AppSize {
+    1: i64 diskBytes;                // all files of the replicas
+    2: i64 quotaBytes;               // the SST files of the members, without those that only a load has
+}
+
 struct Beat {
     1: i64 sequence;                 // increases within one stream
     2: optional i64 wallMs;          // the node's wall clock; absent from older releases
     3: optional list<DiskHealth> disks;
     4: optional i32 pausedPercent;   // the recent share of time in which the process did not run
     5: optional list<string> barred; // repeats the last BeatReply, so that a new leader knows it
+    6: optional map<i32, AppSize> appSizes;  // on this node, by app id
 }
 
 // The load phase that one member of a partition reports. Complete state, not a delta.
@@ -336,6 +342,7 @@ struct BeatReply {
     6: optional bool leaderClockConfirmed;  // at least half of the replica servers agree with the leader's clock
     7: optional bool nodeClockConfirmed;    // a majority of the replica servers, at least two, agree with the receiver's clock
     8: optional list<string> barred;        // the paths of the disks that may not join partitions; an empty path means the whole server
+    9: optional list<i32> overQuota;        // the ids of the apps whose clients may only delete
 }
 
 // The target state of a partition's members in a load. Sent to the primary, which forwards it to its group.
@@ -528,6 +535,7 @@ struct EpochRowsReply {
 struct PartitionSizeRequest {
     1: required base.WireGpid gpid;
     2: i32 countedRowsMax;           // beyond these, the rows are estimated
+    3: optional bool forQuota;       // since format 9: reply only with bytes, as AppSize.quotaBytes
 }
 
 struct PartitionSizeReply {

@@ -125,8 +125,13 @@ public final class OperationTracker {
     }
 
     /** A restore is followed as a load. */
-    public OperationId startRestore(String newApp, CheckpointSource source) {
+
+    /** Calls {@code onOldLists} unless the new app has got the present access lists of its original. */
+    public OperationId startRestore(String newApp, CheckpointSource source, Runnable onOldLists) {
         CreateAppResponse reply = await(admin.checkpoints().sendRestore(newApp, source));
+        if (!reply.isHasCurrentLists()) {
+            onOldLists.run();
+        }
         return new OperationId(newApp, reply.getAppid(), reply.getLoadId());
     }
 

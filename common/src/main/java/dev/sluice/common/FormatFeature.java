@@ -75,6 +75,8 @@ public enum FormatFeature {
     TABLE_SIZES(9),
     /** Learners wait for a slot before a RocksDB checkpoint is created, reuse files by fingerprint, and report their progress. */
     INCREMENTAL_LEARNING(9),
+    /** The envs with an app's quota, store roots, locked envs and maximum replace age, and with the successor of a replaced app. */
+    APP_LIMITS(9),
     ;
 
     private final int since;

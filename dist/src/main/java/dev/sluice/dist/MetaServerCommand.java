@@ -2,6 +2,7 @@ package dev.sluice.dist;
 
 import dev.sluice.common.config.Config;
 import dev.sluice.common.config.ConfigSchema;
+import dev.sluice.dist.logging.ServerLog;
 import dev.sluice.meta.MetaOptions;
 import dev.sluice.meta.MetaServer;
 import java.io.IOException;
@@ -33,6 +34,7 @@ final class MetaServerCommand extends ServerCommand {
 
     @Override
     Running start(Config config) throws IOException {
+        ServerLog.separateAudit(config);
         var system = (com.sun.management.OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
         LOG.info(
                 "Memory: {} MiB total, maximum heap {} MiB",

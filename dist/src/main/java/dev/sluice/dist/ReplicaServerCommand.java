@@ -2,6 +2,7 @@ package dev.sluice.dist;
 
 import dev.sluice.common.config.Config;
 import dev.sluice.common.config.ConfigSchema;
+import dev.sluice.dist.logging.ServerLog;
 import dev.sluice.replica.ReplicaOptions;
 import dev.sluice.replica.ReplicaServer;
 import dev.sluice.replica.disk.MountPoints;
@@ -22,6 +23,7 @@ final class ReplicaServerCommand extends ServerCommand {
 
     @Override
     Running start(Config config) throws IOException {
+        ServerLog.separateAudit(config);
         ReplicaServer server = new ReplicaServer(config, MountPoints.ofUser());
         server.start();
         return new Running(server::leave, new CompletableFuture<>());

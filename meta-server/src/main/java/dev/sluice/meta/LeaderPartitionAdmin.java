@@ -17,7 +17,9 @@ import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.FunctionLevel;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Partition;
+import dev.sluice.wire.internal.AppSize;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -94,5 +96,10 @@ record LeaderPartitionAdmin(
                 .filter(node -> node.getValue() == NodeLiveness.DEAD)
                 .map(Map.Entry::getKey)
                 .collect(Collectors.toUnmodifiableSet());
+    }
+
+    @Override
+    public Optional<AppSize> findSize(int appId) {
+        return registry.appSizes().find(appId);
     }
 }

@@ -3,6 +3,7 @@ package dev.sluice.meta;
 import dev.sluice.bulkload.load.app.Loads;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.metrics.Metrics;
+import dev.sluice.common.security.AppLimits;
 import dev.sluice.common.time.Clock;
 import dev.sluice.meta.admin.PartitionAdmin;
 import dev.sluice.meta.checkpoint.CheckpointAges;
@@ -16,8 +17,10 @@ import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Node;
 import dev.sluice.meta.state.Partition;
 import dev.sluice.meta.state.Restores;
+import dev.sluice.wire.internal.AppSize;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -174,18 +177,8 @@ final class MetaMetrics {
                                 app -> ages.seconds(app.id()))),
                 "app_id",
                 "app_name");
-        metrics.gauges(
-                "data_age_seconds",
-                "Seconds since the app's visible loaded rows were current: since the as-of time or the start of their load.",
-                () -> meters.dataAges(age -> OptionalLong.of(age.seconds())),
-                "app_id",
-                "app_name");
-        metrics.gauges(
-                "data_age_max_seconds",
-                "The app env " + DataAge.MAX_ENV + ", for apps that set it.",
-                () -> meters.dataAges(DataAge::maxSeconds),
-                "app_id",
-                "app_name");
+        meters.registerAges(metrics);
+        meters.registerSizes(metrics);
         Set<HostPort> failedMembers = ConcurrentHashMap.newKeySet();
         restart.onFirstFailure(failedMembers::add);
         metrics.gauges(
@@ -216,14 +209,63 @@ final class MetaMetrics {
         return leader.state();
     }
 
-    private Map<Map<String, String>, Double> dataAges(Function<DataAge, OptionalLong> figure) {
-        MetaState state = state();
-        long nowMs = leader.clock().medianMs();
+    private void registerAges(Metrics metrics) {
+        Function<App, Optional<DataAge>> data =
+                app -> DataAge.of(state(), app, leader.clock().medianMs());
+        Function<App, Optional<DataAge>> replace =
+                app -> DataAge.ofReplace(state(), app, leader.clock().medianMs());
+        byApp(
+                metrics,
+                "data_age_seconds",
+                "Seconds since the app's visible loaded rows were current: since the as-of time or the start of their load.",
+                app -> data.apply(app).map(DataAge::seconds));
+        byApp(
+                metrics,
+                "data_age_max_seconds",
+                "The app env " + DataAge.MAX_ENV + ", for apps that set it.",
+                app -> data.apply(app).flatMap(age -> boxed(age.maxSeconds())));
+        byApp(
+                metrics,
+                "replace_age_seconds",
+                "Like data_age_seconds, but merges do not reset it.",
+                app -> replace.apply(app).map(DataAge::seconds));
+        byApp(
+                metrics,
+                "replace_age_max_seconds",
+                "The app env " + DataAge.REPLACE_MAX_ENV + ".",
+                app -> replace.apply(app).flatMap(age -> boxed(age.maxSeconds())));
+    }
+
+    private void registerSizes(Metrics metrics) {
+        byApp(
+                metrics,
+                "app_disk_bytes",
+                "Disk space of all replicas of the app, even a dropped one. Only on the leader.",
+                app -> care.findSize(app.id()).map(AppSize::getDiskBytes));
+        byApp(
+                metrics,
+                "app_quota_used_bytes",
+                "The part of app_disk_bytes that a quota counts.",
+                app -> care.findSize(app.id()).map(AppSize::getQuotaBytes));
+        byApp(
+                metrics,
+                "app_quota_bytes",
+                "The app env " + AppLimits.QUOTA + ".",
+                app -> boxed(AppLimits.quotaBytes(app.envs())));
+    }
+
+    private static Optional<Long> boxed(OptionalLong value) {
+        return value.stream().boxed().findFirst();
+    }
+
+    private void byApp(Metrics metrics, String name, String help, Function<App, Optional<Long>> figure) {
+        metrics.gauges(name, help, () -> seriesByApp(figure), "app_id", "app_name");
+    }
+
+    private Map<Map<String, String>, Double> seriesByApp(Function<App, Optional<Long>> figure) {
         Map<Map<String, String>, Double> series = new HashMap<>();
-        for (App app : state.apps()) {
-            DataAge.of(state, app, nowMs)
-                    .map(figure)
-                    .orElse(OptionalLong.empty())
+        for (App app : state().apps()) {
+            figure.apply(app)
                     .ifPresent(value -> series.put(
                             Map.of("app_id", Integer.toString(app.id()), "app_name", app.name()), (double) value));
         }

@@ -3,6 +3,7 @@ package dev.sluice.replica;
 import dev.sluice.common.Gpid;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.disk.DiskStatus;
+import dev.sluice.replica.driver.AppSpace;
 import dev.sluice.replica.lifecycle.Replicas;
 import dev.sluice.replica.node.NodeStream;
 import dev.sluice.wire.internal.Beat;
@@ -21,14 +22,16 @@ import org.jspecify.annotations.Nullable;
 /** Connects the replicas to the node stream: forwards directives to the replicas and reports to the meta leader. */
 final class NodeStreamAdapter implements Replicas.Listener, NodeStream.Node {
     private final DataDirectories data;
+    private final AppSpace space;
     private final String rack;
     private final IntSupplier publishesMax;
     private volatile @Nullable Replicas replicas;
     private volatile @Nullable NodeStream stream;
     private volatile @Nullable HealthMonitor health;
 
-    NodeStreamAdapter(DataDirectories data, String rack, IntSupplier publishesMax) {
+    NodeStreamAdapter(DataDirectories data, AppSpace space, String rack, IntSupplier publishesMax) {
         this.data = data;
+        this.space = space;
         this.rack = rack;
         this.publishesMax = publishesMax;
     }
@@ -102,6 +105,12 @@ final class NodeStreamAdapter implements Replicas.Listener, NodeStream.Node {
     @Override
     public void describeHealth(Beat beat) {
         Objects.requireNonNull(health).describe(beat);
+        beat.setAppSizes(space.sizes());
+    }
+
+    @Override
+    public void onOverQuota(List<Integer> appIds) {
+        space.setOverQuota(appIds);
     }
 
     @Override

@@ -284,6 +284,7 @@ public final class ReplicaServer implements AutoCloseable {
         stream = closeOnShutdown(wired.stream());
         wired.health().onHung(partitions -> engines.setBlockedEngines(partitions.size()));
         wired.health().start();
+        wired.startMeasuringApps().run();
         wired.stream().start();
         LOG.info(
                 "Replica server is listening on {}, incarnation {}, {} replicas on disk",

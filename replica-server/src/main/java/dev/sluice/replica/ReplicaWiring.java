@@ -22,6 +22,7 @@ import dev.sluice.replica.compaction.ManualCompaction;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.disk.DataDirectory;
 import dev.sluice.replica.disk.DiskWatch;
+import dev.sluice.replica.driver.AppSpace;
 import dev.sluice.replica.driver.GroupHandlers;
 import dev.sluice.replica.driver.PartitionSizeHandler;
 import dev.sluice.replica.driver.PrefetchHandler;
@@ -68,6 +69,7 @@ import org.jspecify.annotations.Nullable;
  * @param stream the node stream; started by the caller once the replicas are open and the handlers are reachable
  * @param health measures the disks and the process; started by the caller, like the stream
  * @param downloads the RocksDB checkpoints that learners download or wait for
+ * @param startMeasuringApps starts the periodic measurement of disk space, which needs real files
  * @param closeAllButStream closes everything except the stream
  */
 public record ReplicaWiring(
@@ -77,6 +79,7 @@ public record ReplicaWiring(
         NodeStream stream,
         HealthMonitor health,
         LearnSlots downloads,
+        Runnable startMeasuringApps,
         Runnable closeAllButStream)
         implements AutoCloseable {
     private static final long HOUSEKEEPING_MS = 5_000;
@@ -186,8 +189,12 @@ public record ReplicaWiring(
                 background,
                 world.loads());
         Lease lease = new Lease(world.clock());
+        AppSpace space = new AppSpace();
         NodeStreamAdapter node = new NodeStreamAdapter(
-                world.disks(), config.get(ReplicaOptions.RACK), world.throttle().budget()::processorsMax);
+                world.disks(),
+                space,
+                config.get(ReplicaOptions.RACK),
+                world.throttle().budget()::processorsMax);
         Replicas replicas = new Replicas(
                 services,
                 world.control(),
@@ -228,6 +235,7 @@ public record ReplicaWiring(
                 handlers,
                 replicas,
                 deniesClients::get,
+                space::isOverQuota,
                 lease,
                 world.clock(),
                 world.self(),
@@ -266,7 +274,14 @@ public record ReplicaWiring(
                 }
             });
         }
-        return new ReplicaWiring(replicas, lease, agreedClock, stream, health, learning.downloads(), () -> {
+        Runnable measure = () -> world.disks()
+                .usable()
+                .forEach(disk -> schedulePeriodically(
+                        HOUSEKEEPING_MS,
+                        world.control(),
+                        world.maintenance().apply(disk.path()),
+                        () -> space.measure(disk.path(), replicas.all())));
+        return new ReplicaWiring(replicas, lease, agreedClock, stream, health, learning.downloads(), measure, () -> {
             world.watches().forEach(DiskWatch::close);
             clients.close();
             mover.stop();

@@ -6,6 +6,7 @@ import dev.sluice.client.ClientException;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.time.SystemClock;
 import dev.sluice.common.view.CountFormat;
+import dev.sluice.shell.session.AppWarnings;
 import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.bulkload.QueryLoadTargetResponse;
 import java.time.Duration;
@@ -113,6 +114,7 @@ final class NewAppSettings {
             terminal.say("created app '" + load.app() + "' with " + CountFormat.of(partitionCount, "partition")
                     + " and " + CountFormat.of(count, "replica"));
             warnOfFewerReplicas(before, load.app(), terminal);
+            new AppWarnings(cluster.admin(), load.app(), terminal::warn).checkAccess();
         } catch (ClientException e) {
             // A new meta leader corrects its replica count once it has stopped waiting for nodes.
             QueryLoadTargetResponse now = cluster.target();

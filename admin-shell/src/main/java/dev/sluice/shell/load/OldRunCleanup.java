@@ -10,6 +10,7 @@ import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.bulkload.QueryLoadTargetResponse;
 import dev.sluice.wire.bulkload.TargetLoad;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -50,7 +51,7 @@ record OldRunCleanup(RunDirectory runs) {
     void removeAll(Function<String, QueryLoadTargetResponse> cluster, Optional<RunFileSet> input) throws IOException {
         Failures failures = new Failures();
         failures.attempt(() -> remove(cluster, input));
-        for (String app : runs.otherApps()) {
+        for (String app : permittedOtherApps(cluster)) {
             RunDirectory other = runs.sibling(runs.clusterId(), app);
             failures.attempt(() -> {
                 if (isAbandoned(app, cluster) && !other.runs().isEmpty()) {
@@ -59,6 +60,16 @@ record OldRunCleanup(RunDirectory runs) {
             });
         }
         failures.throwFirst();
+    }
+
+    /** Asking about another team's app would count as a denied call. */
+    private List<String> permittedOtherApps(Function<String, QueryLoadTargetResponse> cluster) throws IOException {
+        List<String> others = runs.otherApps();
+        List<String> permitted =
+                others.isEmpty() ? null : cluster.apply(runs.app()).getPermittedApps();
+        return permitted == null
+                ? others
+                : others.stream().filter(permitted::contains).toList();
     }
 
     /** Lets the cleanup continue after something that cannot be removed. */

@@ -168,11 +168,15 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
             return;
         }
         if (!admits.test(ctx.channel(), query)) {
-            write(ctx, RouteResponse.failure(403, "ERR_ACL_DENY: access denied to " + query.path()), next.keep());
+            write(
+                    ctx,
+                    routes.audited(query, RouteResponse.failure(403, "ERR_ACL_DENY: access denied to " + query.path())),
+                    next.keep());
             return;
         }
         try {
             executor.execute(() -> routes.answer(query)
+                    .thenApply(answer -> routes.audited(query, answer))
                     .thenAccept(answer -> ctx.executor().execute(() -> write(ctx, answer, next.keep()))));
         } catch (RejectedExecutionException e) {
             write(ctx, RouteResponse.failure(503, "too many pending requests"), next.keep());

@@ -1,8 +1,12 @@
 package dev.sluice.common.http;
 
+import dev.sluice.common.ErrorCode;
+import dev.sluice.common.security.AuditLog;
 import dev.sluice.common.security.Right;
+import dev.sluice.common.text.RemoteReply;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -10,6 +14,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,7 +47,11 @@ public final class HttpRoutes {
      *
      * @param right the right that the client needs
      */
-    private record Route(boolean post, Right right, String help, Handler handler) {}
+    private record Route(boolean post, Right right, String help, Handler handler) {
+        boolean changes() {
+            return post || right != Right.OBSERVE;
+        }
+    }
 
     public HttpRoutes() {
         get(
@@ -129,6 +138,37 @@ public final class HttpRoutes {
         return add(path, new Route(true, Right.OBSERVE, help, handler));
     }
 
+    /** Writes the audit line if the query asks for a change, and returns the response. */
+    RouteResponse audited(HttpQuery query, RouteResponse response) {
+        Route route = routes.get(query.path());
+        if (route != null && route.changes() && !response.headers().containsKey("Location")) {
+            String outcome = switch (response.status()) {
+                case 200 -> findField(response.body(), "error", "update_status").orElse(ErrorCode.ERR_OK.name());
+                case 403 -> ErrorCode.ERR_ACL_DENY.name();
+                default -> response.status() + " " + response.body();
+            };
+            String app = findField(query.body(), route.right == Right.OBSERVE ? "app" : "app_name")
+                    .orElse("");
+            AuditLog.add(
+                    query.client().name(),
+                    query.client().address(),
+                    "http:" + query.path(),
+                    app,
+                    outcome,
+                    query.post() ? query.body() : query.parameters().toString());
+        }
+        return response;
+    }
+
+    private static Optional<String> findField(String json, String... names) {
+        return RemoteReply.of(json.strip()).content() instanceof Map<?, ?> fields
+                ? Stream.of(names)
+                        .filter(fields::containsKey)
+                        .map(name -> String.valueOf(fields.get(name)))
+                        .findFirst()
+                : Optional.empty();
+    }
+
     /** Dispatches a query. Failures become error responses, so the stage always completes normally. */
     CompletionStage<RouteResponse> answer(HttpQuery query) {
         Route route = routes.get(query.path());
@@ -140,7 +180,7 @@ public final class HttpRoutes {
             return CompletableFuture.completedFuture(RouteResponse.badRequest(
                     query.path() + " accepts only " + (route.post ? "POST" : "GET") + " requests"));
         }
-        if ((route.post || route.right != Right.OBSERVE) && query.mayBeCrossSite(pageNames.get())) {
+        if (route.changes() && query.mayBeCrossSite(pageNames.get())) {
             return CompletableFuture.completedFuture(RouteResponse.crossSiteRefusal());
         }
         CompletionStage<RouteResponse> answer;

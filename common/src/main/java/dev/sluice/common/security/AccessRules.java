@@ -6,6 +6,7 @@ import dev.sluice.common.config.Option;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -17,6 +18,7 @@ import java.util.Set;
  * @param operators have {@link Right#OPERATE} for all apps
  * @param observers have {@link Right#OBSERVE}
  * @param nameRequired whether unauthenticated clients are denied everything
+ * @param listsRequired whether an app without readers or writers is closed instead of open
  * @param strangersMax the maximum number of unauthenticated connections
  */
 public record AccessRules(
@@ -26,10 +28,11 @@ public record AccessRules(
         Set<String> operators,
         Set<String> observers,
         boolean nameRequired,
+        boolean listsRequired,
         int strangersMax) {
     /** Allows everything. */
     public static final AccessRules OFF =
-            new AccessRules(false, Set.of(), Set.of(), Set.of(), Set.of(), false, Integer.MAX_VALUE);
+            new AccessRules(false, Set.of(), Set.of(), Set.of(), Set.of(), false, false, Integer.MAX_VALUE);
 
     /** The wildcard that matches every client, including unauthenticated ones. */
     static final String EVERYBODY = "*";
@@ -37,7 +40,10 @@ public record AccessRules(
     /** Reads the rules from the {@link SecurityOptions}. */
     public static AccessRules of(Config config, ServerTlsMode tls) {
         if (!config.get(SecurityOptions.ACCESS_CONTROL)) {
-            for (Option<Boolean> needsIt : List.of(SecurityOptions.AUTHENTICATION_REQUIRED, SecurityOptions.KERBEROS)) {
+            for (Option<Boolean> needsIt : List.of(
+                    SecurityOptions.AUTHENTICATION_REQUIRED,
+                    SecurityOptions.LISTS_REQUIRED,
+                    SecurityOptions.KERBEROS)) {
                 if (config.get(needsIt)) {
                     throw new ConfigException(
                             needsIt + " = true requires " + SecurityOptions.ACCESS_CONTROL + " = true");
@@ -64,6 +70,7 @@ public record AccessRules(
                 names(config.get(SecurityOptions.OPERATORS)),
                 names(config.get(SecurityOptions.OBSERVERS)),
                 config.get(SecurityOptions.AUTHENTICATION_REQUIRED),
+                config.get(SecurityOptions.LISTS_REQUIRED),
                 config.get(SecurityOptions.UNAUTHENTICATED_CONNECTIONS_MAX));
     }
 
@@ -94,9 +101,9 @@ public record AccessRules(
         }
         return switch (right) {
             case FIND -> true;
-            case READ -> AppAccess.allowsRead(envs, name);
-            case WRITE -> AppAccess.allowsWrite(envs, name);
-            case INSPECT -> allows(name, Right.OBSERVE, envs) || AppAccess.allowsRead(envs, name);
+            case READ -> isOpen(envs) || AppAccess.allowsRead(envs, name);
+            case WRITE -> isOpen(envs) || AppAccess.allowsWrite(envs, name);
+            case INSPECT -> allows(name, Right.OBSERVE, envs) || allows(name, Right.READ, envs);
             case OBSERVE -> has(observers, name) || has(operators, name);
             case OPERATE -> has(operators, name) || AppAccess.allowsOperate(envs, name);
             case ADMINISTER, SERVE -> false;
@@ -118,6 +125,30 @@ public record AccessRules(
             }
         }
         return true;
+    }
+
+    private boolean isOpen(Map<String, String> envs) {
+        return !listsRequired && AppAccess.isOpen(envs);
+    }
+
+    /** Why an app's lists are probably not what was intended: a fact, then a colon and the remedy. */
+    public Optional<String> findWarning(Map<String, String> envs) {
+        if (!on) {
+            return Optional.empty();
+        }
+        if (isOpen(envs)) {
+            return Optional.of("every user can read and write its rows: set the env " + AppAccess.READERS + " or "
+                    + AppAccess.WRITERS + "; set the latter to * if this is intended");
+        }
+        if (AppAccess.isOpen(envs)) {
+            return Optional.of("only its administrators and super users can read its rows: set the env "
+                    + AppAccess.READERS + "; set it to an empty value if this is intended");
+        }
+        return AppAccess.listsOf(envs).entrySet().stream()
+                .filter(list ->
+                        list.getValue().startsWith("\"") || list.getValue().startsWith("'"))
+                .findFirst()
+                .map(list -> "the quotes in " + list + " are part of the user names: set the env without them");
     }
 
     static boolean has(Set<String> names, String name) {

@@ -1,6 +1,8 @@
 package dev.sluice.common.security;
 
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -9,7 +11,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /**
- * The per-app access lists, which are stored in app envs. An app without a reader, writer or user list is open to everyone. An empty list
+ * The per-app access lists, which are stored in app envs. An app without a reader, writer or user list is open to everyone, unless the cluster requires lists. An empty list
  * matches nobody, except that an empty {@code allowed_users} counts as unset, as in Pegasus.
  */
 public final class AppAccess {
@@ -43,7 +45,7 @@ public final class AppAccess {
         return ENVS.stream().anyMatch(env -> isNamed(envs, env, name));
     }
 
-    /** True if everyone may read and write the rows, which a list of administrators alone does not change. */
+    /** True if the app lists neither readers nor writers. */
     public static boolean isOpen(Map<String, String> envs) {
         return !envs.containsKey(READERS)
                 && !envs.containsKey(WRITERS)
@@ -55,7 +57,7 @@ public final class AppAccess {
     }
 
     static boolean allowsWrite(Map<String, String> envs, String name) {
-        return isOpen(envs) || isNamed(envs, USERS, name) || isNamed(envs, WRITERS, name) || allowsOperate(envs, name);
+        return isNamed(envs, USERS, name) || isNamed(envs, WRITERS, name) || allowsOperate(envs, name);
     }
 
     static boolean allowsOperate(Map<String, String> envs, String name) {
@@ -66,7 +68,7 @@ public final class AppAccess {
         return AccessRules.has(list(envs, env), name);
     }
 
-    private static Set<String> list(Map<String, String> envs, String env) {
+    static Set<String> list(Map<String, String> envs, String env) {
         String text = envs.get(env);
         if (text == null) {
             return Set.of();
@@ -85,6 +87,7 @@ public final class AppAccess {
         return Arrays.stream(text.split(","))
                 .map(String::strip)
                 .filter(name -> !name.isEmpty())
-                .collect(Collectors.toUnmodifiableSet());
+                .collect(Collectors.collectingAndThen(
+                        Collectors.toCollection(LinkedHashSet::new), Collections::unmodifiableSet));
     }
 }

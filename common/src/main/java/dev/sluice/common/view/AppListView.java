@@ -1,5 +1,6 @@
 package dev.sluice.common.view;
 
+import dev.sluice.common.security.AppLimits;
 import dev.sluice.wire.admin.AppInfo;
 import dev.sluice.wire.admin.AppStatus;
 import dev.sluice.wire.admin.QueryConfigResponse;
@@ -9,6 +10,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.OptionalLong;
 
 /** The tables that show a list of apps. */
 public record AppListView(List<TextTable> shown) {
@@ -26,7 +28,7 @@ public record AppListView(List<TextTable> shown) {
     }
 
     /**
-     * Builds the app list, the health of each available app, and a summary.
+     * Builds the app list, the health of each available app, the sizes, and a summary.
      *
      * @param configurations the configurations of the available apps, by name; apps without one are left out of the health table
      */
@@ -63,7 +65,22 @@ public record AppListView(List<TextTable> shown) {
                 .add("unhealthy_partition_count", total.unhealthy())
                 .add("write_unhealthy_partition_count", total.writeUnhealthy())
                 .add("read_unhealthy_partition_count", total.readUnhealthy());
-        return new AppListView(List.of(general(apps, zone), healthy, summary));
+        return new AppListView(List.of(general(apps, zone), healthy, sizes(apps), summary));
+    }
+
+    private static TextTable sizes(List<AppInfo> apps) {
+        TextTable sizes =
+                TextTable.columns("size_info", "app_id", "app_name", "disk_bytes", "quota_used_bytes", "quota_bytes");
+        for (AppInfo app : apps) {
+            OptionalLong quota = AppLimits.quotaBytes(app.getEnvs());
+            sizes.add(
+                    app.getAppId(),
+                    app.getAppName(),
+                    app.isSetDiskBytes() ? app.getDiskBytes() : "-",
+                    app.isSetQuotaUsedBytes() ? app.getQuotaUsedBytes() : "-",
+                    quota.isPresent() ? quota.getAsLong() : "-");
+        }
+        return sizes;
     }
 
     /** Returns the apps with the status {@code AS_AVAILABLE}. */

@@ -3,9 +3,11 @@ package dev.sluice.common.security;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -13,7 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests the authorization rules. */
 class AccessRulesTest {
     private static final AccessRules RULES =
-            new AccessRules(true, Set.of("node"), Set.of("root"), Set.of("olga"), Set.of("oscar"), false, 10);
+            new AccessRules(true, Set.of("node"), Set.of("root"), Set.of("olga"), Set.of("oscar"), false, false, 10);
     private static final Map<String, String> CLOSED =
             Map.of(AppAccess.READERS, "ben", AppAccess.WRITERS, " ada , amy,", AppAccess.ADMINISTRATORS, "carl");
 
@@ -69,5 +71,19 @@ class AccessRulesTest {
                 .filter(right -> RULES.allows(name, right, envs))
                 .map(Right::name)
                 .collect(Collectors.joining(" "));
+    }
+
+    @Test
+    void requiredListsCloseAnAppWithoutReaders() {
+        AccessRules closed = new AccessRules(true, Set.of(), Set.of("root"), Set.of(), Set.of(), false, true, 10);
+        Map<String, String> envs = Map.of(AppAccess.ADMINISTRATORS, "carl", AppAccess.USERS, "");
+        for (Right right : List.of(Right.READ, Right.WRITE, Right.INSPECT)) {
+            assertThat(Stream.of("root", "carl", "eve", "").filter(user -> closed.allows(user, right, envs)))
+                    .containsExactly("root", "carl");
+            assertThat(closed.allows("eve", right, Map.of(AppAccess.WRITERS, "*")))
+                    .isTrue();
+        }
+        assertThat(closed.findWarning(envs)).get().asString().startsWith("only its administrators");
+        assertThat(AccessRules.OFF.findWarning(envs)).isEmpty();
     }
 }

@@ -9,7 +9,8 @@ import org.junit.jupiter.api.Test;
 class OpenAccessWarningTest {
     private static final ServerTlsMode WITHOUT_CERTIFICATES = new ServerTlsMode(null, true, true, false);
     private static final ServerTlsMode WITH_CERTIFICATES = new ServerTlsMode(null, true, true, true);
-    private static final AccessRules RULES = new AccessRules(true, Set.of(), Set.of(), Set.of(), Set.of(), false, 10);
+    private static final AccessRules RULES =
+            new AccessRules(true, Set.of(), Set.of(), Set.of(), Set.of(), false, false, 10);
 
     @Test
     void onlyAddressesThatOthersReachAreOpen() {

@@ -110,7 +110,8 @@ final class ClusterChecks {
                         "load the app with --mode replace; or merge the missing rows, and run 'del_app_envs "
                                 + PartlyLoaded.ENV + "'"));
             }
-            SecurityChecks.openApp(app.getAppName(), app.getEnvs()).ifPresent(findings::add);
+            findings.addAll(AppChecks.of(app));
+            findings.addAll(AppChecks.ofRoots(admin, app));
             PartitionHash.findClientProblem(app.getPartitionCount())
                     .ifPresent(problem -> findings.add(Finding.warning(
                             "app " + app.getAppName(),

@@ -4,7 +4,6 @@ import dev.sluice.common.config.Config;
 import dev.sluice.common.config.ConfigException;
 import dev.sluice.common.net.HostNames;
 import dev.sluice.common.security.AccessRules;
-import dev.sluice.common.security.AppAccess;
 import dev.sluice.common.security.Kerberos;
 import dev.sluice.common.security.SecurityOptions;
 import dev.sluice.common.security.ServerTlsMode;
@@ -13,7 +12,6 @@ import dev.sluice.common.security.TlsSettings;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /** Runs the checks that a server makes of its certificate, access rules and keytab at startup, and checks expiry times. */
@@ -64,18 +62,6 @@ final class SecurityChecks {
 
     private static Finding cannotStart(String about, ConfigException cause) {
         return Finding.problem(about, "the server cannot start", String.valueOf(cause.getMessage()));
-    }
-
-    /** Warns about an app that has administrators, and so looks protected, but whose rows are open to everyone. */
-    static Optional<Finding> openApp(String name, Map<String, String> envs) {
-        if (!envs.containsKey(AppAccess.ADMINISTRATORS) || !AppAccess.isOpen(envs)) {
-            return Optional.empty();
-        }
-        return Optional.of(Finding.warning(
-                "app " + name,
-                "it has administrators, but everyone can read and write its rows",
-                "set the env " + AppAccess.READERS + " or " + AppAccess.WRITERS
-                        + "; set the latter to * if this is intended"));
     }
 
     static Finding expiry(String about, Instant validUntil, Instant now) {

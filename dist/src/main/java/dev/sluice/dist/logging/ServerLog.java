@@ -4,7 +4,10 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.OutputStreamAppender;
+import dev.sluice.common.config.Config;
 import dev.sluice.common.config.ConfigException;
+import dev.sluice.common.security.AuditLog;
+import dev.sluice.common.security.SecurityOptions;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -39,6 +42,21 @@ public final class ServerLog {
         if (file != null) {
             LogFile.attach(root, "--log-file", file, standard.getEncoder(), fileBytesMax);
             root.detachAppender(standard);
+        }
+    }
+
+    /** Moves the audit lines to their own file, if the configuration names one. Call it after {@link #use}. */
+    public static void separateAudit(Config config) {
+        String file = config.get(SecurityOptions.AUDIT_FILE);
+        if (!file.isEmpty()) {
+            LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
+            var main = (OutputStreamAppender<ILoggingEvent>) context.getLogger(Logger.ROOT_LOGGER_NAME)
+                    .iteratorForAppenders()
+                    .next();
+            Logger audit = context.getLogger(AuditLog.LOGGER);
+            LogFile.attach(
+                    audit, SecurityOptions.AUDIT_FILE.toString(), Path.of(file), main.getEncoder(), LogFile.BYTES_MAX);
+            audit.setAdditive(false);
         }
     }
 }

@@ -92,7 +92,19 @@ class MonitoringFilesTest {
                     .ignoreExceptions()
                     .until(() -> Integer.toString(FormatVersions.NEWEST)
                             .equals(client.admin().clusterInfo().get("format")));
-            client.admin().createApp("orders", 1, 1, Map.of("bulk_load.max_data_age_seconds", "93600"), true);
+            client.admin()
+                    .createApp(
+                            "orders",
+                            1,
+                            1,
+                            Map.of(
+                                    "bulk_load.max_data_age_seconds",
+                                    "93600",
+                                    "bulk_load.max_replace_age_seconds",
+                                    "93600",
+                                    "limits.quota_bytes",
+                                    "1G"),
+                            true);
             client.admin()
                     .checkpoints()
                     .setSchedule(
@@ -106,7 +118,7 @@ class MonitoringFilesTest {
                         layout.metaServers().get(0), layout.replicaServers().get(0))) {
                     scrape(server).lines().forEach(line -> meters.add(line.replaceFirst("[{ ].*", "")));
                 }
-                return meters.contains("checkpoint_age_seconds");
+                return meters.contains("checkpoint_age_seconds") && meters.contains("app_disk_bytes");
             });
             try (TestGateway gateway = TestGateway.start(layout.metaServers())) {
                 scrape(new HostPort("127.0.0.1", gateway.httpPort()))

@@ -9,8 +9,10 @@ import dev.sluice.client.ScheduleChange;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.rpc.server.RpcMeter;
+import dev.sluice.common.security.AppLimits;
 import dev.sluice.integration.redis.RespClient;
 import dev.sluice.integration.redis.TestGateway;
+import dev.sluice.meta.state.DataAge;
 import dev.sluice.wire.admin.MetaFunctionLevel;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import io.netty.pkitesting.CertificateBuilder;
@@ -225,7 +227,22 @@ class AlertsTest {
                         last -> last.isPresent() && last.get().isEnded());
         cluster.client().admin().setAppEnvs(APP, Map.of(MAX_AGE, "1"));
         expectWhen("no load", now -> isSettled(now) && now.sum("data_age_seconds") > 1, "SluiceLoadMissing");
-        cluster.client().admin().setAppEnvs(APP, Map.of(MAX_AGE, "93600"));
+        cluster.client()
+                .admin()
+                .setAppEnvs(
+                        APP, Map.of(MAX_AGE, "93600", DataAge.REPLACE_MAX_ENV, "93600", AppLimits.QUOTA, "1000000000"));
+        Scrape limited = when(now -> isSettled(now) && now.sum("app_disk_bytes") > 0 && now.sum("app_quota_bytes") > 0);
+        promtool.expect(
+                "only merges",
+                limited,
+                limited.with("replace_age_seconds", age -> age + 27 * HOUR),
+                "SluiceReplaceMissing");
+        promtool.expect("within the quota", limited, limited.with("app_quota_used_bytes", bytes -> 0.89e9));
+        promtool.expect(
+                "quota nearly used",
+                limited,
+                limited.with("app_quota_used_bytes", bytes -> 0.91e9),
+                "SluiceQuotaNearlyUsed");
 
         cluster.servers().forEach(server -> cluster.command(server, LoadCluster.DOWNLOADING_COUNT, "0"));
         cluster.start(APP);

@@ -200,7 +200,7 @@ final class WatchTest {
         assertThat(replaced.epoch()).isEqualTo(first.id());
         assertThat(replaced.isComplete()).isTrue();
 
-        OperationId restore = tracker.startRestore("copy", new CheckpointSource(backups, first.id(), "", 0));
+        OperationId restore = tracker.startRestore("copy", new CheckpointSource(backups, first.id(), "", 0), () -> {});
         assertThat(restore.id()).isPositive();
         reuseName("copy");
         assertThat(poll(tracker.followLoad(restore), LoadStatus::isEnded).status())

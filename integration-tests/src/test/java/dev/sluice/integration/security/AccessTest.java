@@ -194,9 +194,7 @@ class AccessTest {
         as("olga").admin().createApp("open", 1, 1, Map.of("replica_access_controller.administrators", "carl"), true);
         String report = output("root", new DoctorCommand());
         as("olga").admin().dropApp("open", 0);
-        assertThat(report)
-                .contains("WARNING  app open: it has administrators, but everyone can read")
-                .doesNotContain("app users: it has administrators");
+        assertThat(report).contains("WARNING  app open: every user can read").doesNotContain("app users: every user");
     }
 
     @Test

@@ -69,7 +69,7 @@ class KerberosTest {
     }
 
     private void serve(String mapping) {
-        AccessRules rules = new AccessRules(true, Set.of("node"), Set.of("ada"), Set.of(), Set.of(), true, 100);
+        AccessRules rules = new AccessRules(true, Set.of("node"), Set.of("ada"), Set.of(), Set.of(), true, false, 100);
         RpcAuthorizer guard =
                 new RpcAuthorizer(rules, Kerberos.of(config(keytab, mapping)), (header, request) -> List.of(), denials);
         RpcHandlers handlers = new RpcHandlers()

@@ -78,10 +78,15 @@ public final class AdminHandlers {
                         (reply, waitMs) -> care.whenServed(reply.getInfo().getAppId(), waitMs))
                 .runAsync(
                         AdminRpcs.RENAME_APP, new AppReplacement(leader, apps, care)::rename, AppCommands::refuseRename)
-                .write(AdminRpcs.UPDATE_APP_ENV, EnvCommands::update, EnvCommands::refuse)
+                .writeWithinLimits(AdminRpcs.UPDATE_APP_ENV, EnvCommands::update, EnvCommands::refuse)
                 .readFor(
                         AdminRpcs.LIST_APPS,
-                        caller -> (state, request) -> AppList.answer(state, request, caller.permissions(), care),
+                        caller -> (state, request) -> AppList.answer(
+                                state,
+                                request,
+                                caller.permissions(),
+                                care,
+                                leader.clock().medianMs()),
                         AppList::refuse)
                 .read(AdminRpcs.GET_MAX_REPLICA_COUNT, ReplicaCounts::get, ReplicaCounts::refuseGet)
                 .read(AdminRpcs.GET_ATOMIC_IDEMPOTENT, AtomicIdempotence::get, AtomicIdempotence::refuseGet)
@@ -92,7 +97,7 @@ public final class AdminHandlers {
                         creation::create,
                         AppCreation::refuse,
                         (reply, waitMs) -> care.whenServed(reply.getAppid(), waitMs))
-                .write(AdminRpcs.SET_MAX_REPLICA_COUNT, replicaCounts::set, ReplicaCounts::refuseSet);
+                .writeWithinLimits(AdminRpcs.SET_MAX_REPLICA_COUNT, replicaCounts::set, ReplicaCounts::refuseSet);
     }
 
     private void registerCluster(LeaderGate gate) {
@@ -117,7 +122,7 @@ public final class AdminHandlers {
 
     private void registerCompaction(LeaderGate gate) {
         ManualCompaction compaction = new ManualCompaction(care);
-        gate.write(
+        gate.writeWithinLimits(
                         AdminRpcs.START_MANUAL_COMPACT,
                         ManualCompaction::start,
                         error -> ManualCompaction.startReply(error, ""))

@@ -4,6 +4,7 @@ import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.config.Config;
 import dev.sluice.common.rpc.Wire;
+import dev.sluice.meta.access.CurrentAccess;
 import dev.sluice.meta.guardian.ClusterView;
 import dev.sluice.meta.guardian.RecallPlanner;
 import dev.sluice.meta.leader.ClusterClock;
@@ -157,6 +158,7 @@ final class AppCommands {
         if (!suspensions.isEmpty()) {
             records.add(new PartitionsSuspended(suspensions));
         }
+        CurrentAccess.atRecall(state, state.requireApp(recalled.appId())).ifPresent(records::add);
         records.add(recalled);
         MetaState after = state.replay(records);
         warnOfLostPartitions(

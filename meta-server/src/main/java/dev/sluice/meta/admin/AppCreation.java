@@ -61,7 +61,9 @@ public final class AppCreation {
         Optional<App> existing = state.findApp(name);
         Optional<String> problem = existing.isPresent()
                 ? findProblem(options)
-                : AppNames.findProblem(name).or(() -> findProblem(options));
+                : AppNames.findProblem(name)
+                        .or(() -> findProblem(options))
+                        .or(() -> AppEnvs.findTooNew(options.getEnvs(), state.format()));
         if (problem.isPresent()) {
             LOG.info("Could not create app '{}': {}", AppNames.findProblem(name).isEmpty() ? name : "…", problem.get());
             return Decision.reply(refuse(ErrorCode.ERR_INVALID_PARAMETERS).setHintMessage(problem.get()));

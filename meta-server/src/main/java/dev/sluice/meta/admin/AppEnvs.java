@@ -1,7 +1,10 @@
 package dev.sluice.meta.admin;
 
 import dev.sluice.bulkload.load.KeepWrites;
+import dev.sluice.common.FormatFeature;
 import dev.sluice.common.security.AppAccess;
+import dev.sluice.common.security.AppLimits;
+import dev.sluice.common.text.Secrets;
 import dev.sluice.meta.epoch.app.EpochEnvs;
 import dev.sluice.meta.load.LoadEnvs;
 import dev.sluice.meta.state.DataAge;
@@ -33,6 +36,13 @@ public final class AppEnvs {
 
     /** Begins the description of an env that is only validated and stored. */
     static final String NO_EFFECT = "Has no effect. In Pegasus: ";
+
+    private static final Pattern ROOT =
+            Pattern.compile("(?!file:|.*/\\.\\.?(/|$))([a-z0-9]+://[^@?#\\p{Cntrl}]+|/\\P{Cntrl}*)");
+
+    /** The envs of {@link FormatFeature#APP_LIMITS}. */
+    private static final List<String> LIMITS =
+            List.of(AppLimits.QUOTA, AppLimits.ROOTS, AppLimits.LOCKED, DataAge.REPLACE_MAX_ENV);
 
     private static final Map<String, Rule> RULES = rules();
     /** Envs that are set at creation and are immutable, because they determine the format of the app's rows. */
@@ -137,8 +147,8 @@ public final class AppEnvs {
         }
         return rule.accepts.test(value)
                 ? Optional.empty()
-                : Optional.of(
-                        "app_env '" + name + "' has the invalid value '" + value + "', expected " + rule.expected);
+                : Optional.of("app_env '" + name + "' has the invalid value '" + Secrets.redact(value) + "', expected "
+                        + rule.expected);
     }
 
     /** Like {@code findProblem}, but also accepts the envs that can be set only at creation. */
@@ -146,6 +156,15 @@ public final class AppEnvs {
         Map<String, Rule> all = new TreeMap<>(RULES);
         all.putAll(FIXED);
         return problems(envs, name -> true, all).findFirst();
+    }
+
+    /** The error for a limit that a server of an earlier release would ignore. */
+    static Optional<String> findTooNew(Map<String, String> envs, int format) {
+        return LIMITS.stream()
+                .filter(name -> envs.containsKey(name) && !FormatFeature.APP_LIMITS.isIn(format))
+                .findFirst()
+                .map(name -> "app_env '" + name + "' needs format version " + FormatFeature.APP_LIMITS.since()
+                        + ", but the cluster writes " + format + ": finish the upgrade (see cluster_info)");
     }
 
     /** True if the env cannot be changed after the app is created. */
@@ -158,6 +177,7 @@ public final class AppEnvs {
         Stream.of("rocksdb.write_buffer_size", "rocksdb.num_levels").forEach(name -> rules.put(name, RULES.get(name)));
         // A mistyped value must not leave the app unguarded.
         LoadEnvs.ALL.forEach(name -> rules.put(name, RULES.get(name)));
+        LIMITS.forEach(name -> rules.put(name, RULES.get(name)));
         return rules;
     }
 
@@ -333,7 +353,48 @@ public final class AppEnvs {
         rules.put(
                 "replica_access_controller.ranger_policies",
                 text().doc(NO_EFFECT + "the access policies from Apache Ranger."));
+        addLimits(rules);
         return Map.copyOf(rules);
+    }
+
+    private static void addLimits(Map<String, Rule> rules) {
+        rules.put(
+                DataAge.REPLACE_MAX_ENV,
+                integer(0, Integer.MAX_VALUE)
+                        .withSample("93600")
+                        .doc("Like " + DataAge.MAX_ENV + ", but ignores merges; for SluiceReplaceMissing."));
+        // Readers change the kept epochs, with keep_epoch.
+        Set<String> lockable = new HashSet<>(rules.keySet());
+        lockable.remove(EpochEnvs.KEPT);
+        rules.put(
+                AppLimits.LOCKED,
+                list(lockable::contains, "names of envs", "replica.write_throttling")
+                        .doc("Envs that only operators may change, like limits.* itself."));
+        rules.put(
+                AppLimits.ROOTS,
+                list(
+                                ROOT.asMatchPredicate().and(root -> !Secrets.areIn(root)),
+                                "absolute paths or URIs",
+                                "/mnt/sluice/shop")
+                        .doc(
+                                "Directories for the app's sets and checkpoints; the first is the default of sluice load."));
+        rules.put(
+                AppLimits.QUOTA,
+                new Rule(
+                                "string",
+                                text -> AppLimits.quotaBytes(Map.of(AppLimits.QUOTA, text))
+                                        .isPresent(),
+                                "<n>[K|M|G|T], above 0",
+                                "500G")
+                        .doc("Maximum size of the SST files of all replicas together."));
+    }
+
+    private static Rule list(Predicate<String> accepts, String items, String sample) {
+        return new Rule(
+                "string",
+                text -> Stream.of(text.split(",", -1)).map(String::strip).allMatch(accepts),
+                "comma-separated " + items,
+                sample);
     }
 
     private static Rule integer(long min, long max) {

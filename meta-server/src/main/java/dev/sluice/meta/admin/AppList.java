@@ -2,10 +2,12 @@ package dev.sluice.meta.admin;
 
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.rpc.Wire;
+import dev.sluice.common.security.AccessRules;
 import dev.sluice.common.security.AppAccess;
 import dev.sluice.common.security.Permissions;
 import dev.sluice.common.security.Right;
 import dev.sluice.meta.state.App;
+import dev.sluice.meta.state.DataAge;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.wire.admin.AppInfo;
 import dev.sluice.wire.admin.AppStatus;
@@ -21,7 +23,7 @@ final class AppList {
     private AppList() {}
 
     static ListAppsResponse answer(
-            MetaState state, ListAppsRequest request, Permissions client, PartitionAdmin partitions) {
+            MetaState state, ListAppsRequest request, Permissions client, PartitionAdmin partitions, long nowMs) {
         boolean isLookup = request.isSetAppNamePattern() && request.getMatchType() == PatternMatchType.PMT_MATCH_EXACT;
         boolean isObserver = client.has(Right.OBSERVE);
         // An open app answers to its name, but is not advertised.
@@ -51,11 +53,23 @@ final class AppList {
                 .filter(app -> status == AppStatus.AS_INVALID || status == AppInfos.status(app))
                 .filter(app -> wanted.test(app.name()))
                 .filter(isVisible)
-                .map(app -> partitions.isPartlyLoaded(state, app)
-                        ? AppInfos.toWire(state, app).setPartlyLoaded(true)
-                        : AppInfos.toWire(state, app))
+                .map(app -> describe(state, app, client.rules(), partitions, nowMs))
                 .toList();
         return refuse(ErrorCode.ERR_OK).setInfos(infos);
+    }
+
+    private static AppInfo describe(
+            MetaState state, App app, AccessRules rules, PartitionAdmin partitions, long nowMs) {
+        AppInfo info = AppInfos.toWire(state, app);
+        if (partitions.isPartlyLoaded(state, app)) {
+            info.setPartlyLoaded(true);
+        }
+        partitions
+                .findSize(app.id())
+                .ifPresent(size -> info.setDiskBytes(size.getDiskBytes()).setQuotaUsedBytes(size.getQuotaBytes()));
+        rules.findWarning(app.envs()).ifPresent(info::setAccessWarning);
+        DataAge.findOverdue(state, app, nowMs).ifPresent(info::setOverdue);
+        return info;
     }
 
     static ListAppsResponse refuse(ErrorCode error) {

@@ -4,6 +4,8 @@ import dev.sluice.common.ErrorCode;
 import dev.sluice.common.FormatFeature;
 import dev.sluice.common.data.RestoreEnvs;
 import dev.sluice.common.security.AppAccess;
+import dev.sluice.common.security.AppLimits;
+import dev.sluice.meta.access.CurrentAccess;
 import dev.sluice.meta.epoch.app.EpochEnvs;
 import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.leader.MetaLeader;
@@ -19,7 +21,9 @@ import dev.sluice.meta.state.Partition;
 import dev.sluice.meta.state.PartlyLoaded;
 import dev.sluice.wire.admin.RenameAppRequest;
 import dev.sluice.wire.admin.RenameAppResponse;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -81,10 +85,10 @@ record AppReplacement(MetaLeader leader, AppCommands apps, PartitionAdmin care) 
             }
         }
         RenameAppResponse done = AppCommands.refuseRename(ErrorCode.ERR_OK).setReplacedAppId(replaced.id());
-        return new Decision<>(new Outcome(done, 0), records(app, replaced, envs));
+        return new Decision<>(new Outcome(done, 0), records(state, app, replaced, envs));
     }
 
-    /** The name keeps its access lists, and the settings that the new app does not have. */
+    /** The name keeps its access lists and limits, and the settings that the new app does not have. */
     private static SortedMap<String, String> envsAfter(App app, App replaced) {
         SortedMap<String, String> envs = new TreeMap<>(app.envs());
         envs.keySet().removeAll(AppAccess.ENVS);
@@ -93,6 +97,7 @@ record AppReplacement(MetaLeader leader, AppCommands apps, PartitionAdmin care) 
                 envs.putIfAbsent(name, value);
             }
         });
+        AppLimits.carryOver(replaced.envs(), envs);
         return envs;
     }
 
@@ -105,12 +110,19 @@ record AppReplacement(MetaLeader leader, AppCommands apps, PartitionAdmin care) 
                 || RestoreEnvs.CLOSED.containsKey(env);
     }
 
-    private List<MetaRecord> records(App app, App replaced, SortedMap<String, String> envs) {
-        return List.of(
-                apps.dropRecord(replaced, 0),
-                new AppRenamed(app.id(), replaced.name()),
-                new AppEnvsChanged(app.id(), envs, AppAccess.ENVS),
-                new CheckpointsInherited(app.id(), replaced.id()));
+    private List<MetaRecord> records(MetaState state, App app, App replaced, SortedMap<String, String> envs) {
+        List<MetaRecord> records = new ArrayList<>();
+        if (FormatFeature.APP_LIMITS.isIn(state.format())) {
+            records.add(new AppEnvsChanged(
+                    replaced.id(),
+                    new TreeMap<>(Map.of(CurrentAccess.REPLACED_BY, Integer.toString(app.id()))),
+                    List.of()));
+        }
+        records.add(apps.dropRecord(replaced, 0));
+        records.add(new AppRenamed(app.id(), replaced.name()));
+        records.add(AppEnvsChanged.replacing(app, envs));
+        records.add(new CheckpointsInherited(app.id(), replaced.id()));
+        return records;
     }
 
     private static Optional<String> findWork(MetaState state, App app) {

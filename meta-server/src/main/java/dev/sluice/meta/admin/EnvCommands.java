@@ -5,6 +5,7 @@ import dev.sluice.common.FormatFeature;
 import dev.sluice.common.data.RestoreEnvs;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.security.AppAccess;
+import dev.sluice.common.security.AppLimits;
 import dev.sluice.common.text.ControlCharacters;
 import dev.sluice.meta.leader.Command;
 import dev.sluice.meta.leader.Decision;
@@ -60,7 +61,7 @@ final class EnvCommands {
         for (int i = 0; i < keys.size(); i++) {
             envs.put(keys.get(i), values.get(i));
         }
-        Optional<String> problem = AppEnvs.findProblem(envs);
+        Optional<String> problem = AppEnvs.findProblem(envs).or(() -> AppEnvs.findTooNew(envs, state.format()));
         if (problem.isPresent()) {
             return invalid(problem.get());
         }
@@ -113,14 +114,17 @@ final class EnvCommands {
                     .filter(key -> key.startsWith(prefix) && key.length() > prefix.length() && !AppEnvs.isFixed(key))
                     .filter(key -> !guardsRestore(app, key) && !key.equals(PartlyLoaded.ENV))
                     .toList();
-            List<String> lists = found.stream().filter(AppAccess.ENVS::contains).toList();
+            List<String> lists = found.stream()
+                    .filter(key -> AppAccess.ENVS.contains(key) || AppLimits.isLocked(app.envs(), key))
+                    .toList();
             Decision<UpdateAppEnvResponse> decision = deleted(
                     app, found.stream().filter(key -> !lists.contains(key)).toList());
             if (!lists.isEmpty()) {
-                // Removing them would open the app to everyone.
+                // Removing them would open the app to everyone, or lift its limits.
                 UpdateAppEnvResponse reply = decision.reply();
                 reply.setHintMessage(reply.getHintMessage()
-                        + "\nkept access lists, which only del_app_envs removes:\n    " + String.join("\n    ", lists));
+                        + "\nkept access lists and limits, which only del_app_envs removes:\n    "
+                        + String.join("\n    ", lists));
             }
             return decision;
         });

@@ -9,7 +9,9 @@ import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.FunctionLevel;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Partition;
+import dev.sluice.wire.internal.AppSize;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -60,4 +62,7 @@ public interface PartitionAdmin {
 
     /** The nodes that have been silent for longer than any lease. Thread-safe. */
     Set<HostPort> deadNodes();
+
+    /** The disk space of the app; empty until a server has measured it. Thread-safe. */
+    Optional<AppSize> findSize(int appId);
 }

@@ -1,6 +1,7 @@
 package dev.sluice.meta.checkpoint;
 
 import dev.sluice.bulkload.fileset.FileSetLocation;
+import dev.sluice.bulkload.fileset.Remedy;
 import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.store.BlockStoreException;
@@ -11,6 +12,9 @@ import dev.sluice.common.FormatFeature;
 import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.common.rpc.Caller;
 import dev.sluice.common.rpc.Wire;
+import dev.sluice.common.security.Right;
+import dev.sluice.common.text.Secrets;
+import dev.sluice.meta.access.StoreRoots;
 import dev.sluice.meta.admin.AppNames;
 import dev.sluice.meta.checkpoint.lifecycle.RunEvent;
 import dev.sluice.meta.leader.Command;
@@ -84,16 +88,36 @@ public final class CheckpointHandlers {
 
     /** Like {@link #place}, for a directory to write checkpoints to. */
     static Place destination(
-            BlockStores stores, Caller caller, @Nullable String place, @Nullable String provider, @Nullable String path)
+            BlockStores stores,
+            MetaState state,
+            Caller caller,
+            Optional<App> app,
+            @Nullable String place,
+            @Nullable String provider,
+            @Nullable String path)
             throws SourceException, BlockStoreException {
-        return requireResponding(
-                stores,
-                CheckpointDestination.require(stores, resolve(stores, place, provider, path), caller.permissions()));
+        Place found = resolve(stores, place, provider, path);
+        if (app.isPresent()) {
+            String directory = stores.require(found.provider()).describe(found.path());
+            Optional<String> denial =
+                    StoreRoots.findDenial(state, caller.permissions(), app.get(), Right.OPERATE, List.of(directory));
+            if (denial.isPresent()) {
+                throw new SourceException("destination", denial.get(), ErrorCode.ERR_ACL_DENY, Remedy.FIX_THE_SOURCE);
+            }
+        }
+        return requireResponding(stores, CheckpointDestination.require(stores, found, caller.permissions()));
     }
 
     private static Place resolve(
             BlockStores stores, @Nullable String place, @Nullable String provider, @Nullable String path)
             throws SourceException {
+        if (path != null && Secrets.areIn(path)) {
+            throw new SourceException(
+                    path,
+                    "must not contain credentials: give them to the servers' store",
+                    ErrorCode.ERR_INVALID_PARAMETERS,
+                    Remedy.FIX_THE_SOURCE);
+        }
         return place != null && !place.isEmpty()
                 ? stores.find(place)
                 : new Place(String.valueOf(provider), path == null || path.isEmpty() ? "/" : path);
@@ -118,7 +142,13 @@ public final class CheckpointHandlers {
                         ""),
                 () -> {
                     Place place = destination(
-                            stores, caller, request.getPlace(), request.getProviderType(), request.getBackupPath());
+                            stores,
+                            leader.state(),
+                            caller,
+                            find(leader.state(), request.getAppName(), request.getAppId()),
+                            request.getPlace(),
+                            request.getProviderType(),
+                            request.getBackupPath());
                     return new Target(place, stores.require(place.provider()));
                 },
                 target -> leader.submit((state, wallMs) ->

@@ -18,6 +18,7 @@ import dev.sluice.common.security.Permissions;
 import dev.sluice.common.security.Right;
 import dev.sluice.common.time.Clock;
 import dev.sluice.meta.access.SetOwners;
+import dev.sluice.meta.access.StoreRoots;
 import dev.sluice.meta.access.StoredSet;
 import dev.sluice.meta.admin.AppNames;
 import dev.sluice.meta.leader.LeaderGate;
@@ -125,9 +126,18 @@ public final class ListCheckpointsHandler {
     private static boolean isVisible(
             MetaState state, Permissions client, Optional<App> app, BlockStore store, FileSetLocation location)
             throws SourceException {
-        return client.has(Right.OBSERVE)
-                || StoredSet.reachedFrom(store, location).stream()
-                        .allMatch(set -> SetOwners.mayRead(state, client, app, set));
+        if (client.has(Right.OBSERVE)) {
+            return true;
+        }
+        for (StoredSet set : StoredSet.reachedFrom(store, location)) {
+            if (!SetOwners.mayRead(state, client, app, set)
+                    || (app.isPresent()
+                            && StoreRoots.judge(state, client, app.get(), Right.READ, set.place())
+                                    == StoreRoots.Verdict.FOREIGN)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** All locations to which the cluster has written checkpoints of the app, with the app's names at the time. */

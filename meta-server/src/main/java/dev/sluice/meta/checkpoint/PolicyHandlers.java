@@ -9,6 +9,7 @@ import dev.sluice.meta.load.StoreExecutors;
 import dev.sluice.wire.admin.AddBackupPolicyRequest;
 import dev.sluice.wire.admin.BackupChangeResponse;
 import java.time.ZoneId;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Handles the RPCs for Pegasus' backup policies. */
@@ -51,7 +52,13 @@ public final class PolicyHandlers {
                 () -> ScheduleHandlers.directory(
                         stores,
                         CheckpointHandlers.destination(
-                                stores, caller, null, request.getProviderType(), "/" + request.getPolicyName())),
+                                stores,
+                                leader.state(),
+                                caller,
+                                Optional.empty(),
+                                null,
+                                request.getProviderType(),
+                                "/" + request.getPolicyName())),
                 directory -> leader.submit(
                         (state, wallMs) -> BackupPolicyRules.add(state, wallMs, request, directory, zone)),
                 CheckpointHandlers::changed);

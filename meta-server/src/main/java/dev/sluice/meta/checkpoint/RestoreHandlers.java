@@ -22,6 +22,7 @@ import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.security.AppAccess;
 import dev.sluice.common.security.Permissions;
 import dev.sluice.common.security.Right;
+import dev.sluice.meta.access.CurrentAccess;
 import dev.sluice.meta.access.SetOwners;
 import dev.sluice.meta.access.StoredSet;
 import dev.sluice.meta.admin.AppNames;
@@ -208,8 +209,12 @@ public final class RestoreHandlers {
             return Decision.reply(refused(ErrorCode.ERR_ACL_DENY, denial.get()));
         }
         SortedMap<String, String> envs = envs(found.info);
-        original.ifPresent(app -> takeAccessLists(envs, app));
+        original.ifPresent(app -> CurrentAccess.apply(app, envs));
+        // A locked env must not open the app early.
+        envs.putAll(RestoreEnvs.CLOSED);
         String name = request.getNewAppName().isEmpty() ? found.info.appName() : request.getNewAppName();
+        boolean hasCurrentLists = original.filter(app -> app.isAvailable() && !AppAccess.isOpen(app.envs()))
+                .isPresent();
         App failed = state.findApp(name)
                 .filter(app -> RestoredApps.isToBeRestoredAgain(state, app))
                 .filter(app -> app.partitionCount() == found.info.partitionCount())
@@ -220,7 +225,7 @@ public final class RestoreHandlers {
                     .filter(load -> load.plan().source().equals(found.source))
                     .isPresent();
             if (isRepeated || AppAccess.listsOf(envs).isEmpty()) {
-                takeAccessLists(envs, failed);
+                CurrentAccess.apply(failed, envs);
             }
             Optional<String> full = StateLimits.findProblemOfEnvs(state, failed, envs);
             if (full.isPresent()) {
@@ -228,8 +233,12 @@ public final class RestoreHandlers {
             }
             LoadPlan plan = plan(state, wallMs, failed, found);
             return Decision.record(
-                    refused(ErrorCode.ERR_OK, "").setAppid(failed.id()).setLoadId(plan.loadId()),
-                    replacing(failed, envs),
+                    refused(ErrorCode.ERR_OK, "")
+                            .setAppid(failed.id())
+                            .setHasCurrentLists(hasCurrentLists && !isRepeated)
+                            .setLoadId(plan.loadId()),
+                    // The app may have been created for a different checkpoint.
+                    AppEnvsChanged.replacing(failed, envs),
                     started(state, plan, caller, found));
         }
         Decision<CreateAppResponse> created = creation.apply(appOf(name, request.getReplicaCount(), found.info, envs))
@@ -247,7 +256,7 @@ public final class RestoreHandlers {
         MetaState after = state.replay(records);
         LoadPlan plan = plan(after, wallMs, after.requireApp(after.lastAppId()), found);
         records.add(started(state, plan, caller, found));
-        return new Decision<>(created.reply().setLoadId(plan.loadId()), records);
+        return new Decision<>(created.reply().setLoadId(plan.loadId()).setHasCurrentLists(hasCurrentLists), records);
     }
 
     /** The rows are as old as the checkpoint. Of one that this cluster does not track, only the epoch is known, which is no earlier. */
@@ -264,25 +273,6 @@ public final class RestoreHandlers {
         return LoadStarted.of(state, plan, new LoadOrigin(caller.who(), nowMs, dataAtMs, true, Export.at(dataAtMs)));
     }
 
-    /** Replaces the envs, since the app may have been created for a different checkpoint. */
-    private static AppEnvsChanged replacing(App app, SortedMap<String, String> envs) {
-        return new AppEnvsChanged(
-                app.id(),
-                envs,
-                app.envs().keySet().stream()
-                        .filter(env -> !envs.containsKey(env))
-                        .toList());
-    }
-
-    /** The lists in a checkpoint may predate a revocation, so those of an app take precedence, if it has any. */
-    private static void takeAccessLists(Map<String, String> envs, App app) {
-        Map<String, String> lists = AppAccess.listsOf(app.envs());
-        if (!lists.isEmpty()) {
-            envs.keySet().removeAll(AppAccess.ENVS);
-            envs.putAll(lists);
-        }
-    }
-
     private static SortedMap<String, String> envs(BulkLoadInfo info) {
         SortedMap<String, String> envs =
                 new TreeMap<>(info.savedApp().map(SavedApp::envs).orElse(Collections.emptySortedMap()));
@@ -291,7 +281,6 @@ public final class RestoreHandlers {
                 .removeIf(env -> env.startsWith("manual_compact.once.")
                         || env.equals(EpochEnvs.KEPT)
                         || env.equals(EpochEnvs.HOLDS));
-        envs.putAll(RestoreEnvs.CLOSED);
         return envs;
     }
 

@@ -61,7 +61,16 @@ public final class ScheduleHandlers {
         }
         return StoreLookup.query(
                 StoreLookup.threads(stores, storeThreads, wanted.getPlace(), null, null, ""),
-                () -> directory(stores, CheckpointHandlers.destination(stores, caller, wanted.getPlace(), null, null)),
+                () -> directory(
+                        stores,
+                        CheckpointHandlers.destination(
+                                stores,
+                                leader.state(),
+                                caller,
+                                leader.state().findApp(wanted.getAppName()),
+                                wanted.getPlace(),
+                                null,
+                                null)),
                 directory -> leader.submit(decide(wanted, Optional.of(directory))),
                 CheckpointHandlers::changed);
     }

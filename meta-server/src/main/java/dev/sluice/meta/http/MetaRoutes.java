@@ -260,7 +260,8 @@ public final class MetaRoutes {
             throw new BadRequestException("bottommost_level_compaction should only be 'skip' or 'force'");
         }
         request.setBottommost(bottommost.equals("force"));
-        return calls.call(AdminRpcs.START_MANUAL_COMPACT, request)
+        return calls.onBehalfOf(permissions.apply(query.client()))
+                .call(AdminRpcs.START_MANUAL_COMPACT, request)
                 .thenApply(reply -> result(query, reply.getErr(), HINT_MESSAGE, reply.getHintMsg()));
     }
 
@@ -292,7 +293,8 @@ public final class MetaRoutes {
                 .setOp(AppEnvOperation.APP_ENV_OP_SET)
                 .setKeys(entries.stream().map(Map.Entry::getKey).toList())
                 .setValues(entries.stream().map(Map.Entry::getValue).toList());
-        return calls.call(AdminRpcs.UPDATE_APP_ENV, request)
+        return calls.onBehalfOf(permissions.apply(query.client()))
+                .call(AdminRpcs.UPDATE_APP_ENV, request)
                 .thenApply(reply -> result(query, reply.getErr(), HINT_MESSAGE, reply.getHintMessage()));
     }
 

@@ -8,15 +8,18 @@ import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.common.rpc.LocalCalls;
 import dev.sluice.common.rpc.Rpc;
 import dev.sluice.common.rpc.Wire;
+import dev.sluice.common.security.AppLimits;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.CheckpointRun;
 import dev.sluice.meta.state.DataAge;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Restores;
 import dev.sluice.wire.WireAddress;
+import dev.sluice.wire.admin.AppInfo;
 import dev.sluice.wire.admin.BackupItem;
 import dev.sluice.wire.admin.ClusterInfoRequest;
 import dev.sluice.wire.admin.ClusterInfoResponse;
+import dev.sluice.wire.admin.ListAppsRequest;
 import dev.sluice.wire.admin.ListNodesRequest;
 import dev.sluice.wire.admin.NodeInfo;
 import dev.sluice.wire.admin.NodePlacement;
@@ -83,6 +86,8 @@ final class PageState {
         }
         List<Map<String, Object>> apps = new ArrayList<>();
         List<Map<String, Object>> work = new ArrayList<>();
+        Map<Integer, AppInfo> infos = new HashMap<>();
+        call(AdminRpcs.LIST_APPS, new ListAppsRequest()).getInfos().forEach(app -> infos.put(app.getAppId(), app));
         for (App app : now.apps()) {
             if (app.isAvailable()) {
                 Map<String, Object> fields = describe(app, Restores.hasFailed(now, app), servers);
@@ -90,6 +95,10 @@ final class PageState {
                     fields.put("dataAgeSeconds", age.seconds());
                     fields.put("loadOverdue", age.isOverdue());
                 });
+                DataAge.ofReplace(now, app, wallMs.getAsLong())
+                        .filter(DataAge::isOverdue)
+                        .ifPresent(age -> fields.put("loadOverdue", true));
+                addSize(fields, infos.getOrDefault(app.id(), new AppInfo()));
                 apps.add(fields);
                 now.loads().find(app.id()).ifPresent(load -> work.add(describe(app, load)));
                 now.findCheckpointRun(app.id()).ifPresent(run -> work.add(describe(app, run)));
@@ -121,6 +130,16 @@ final class PageState {
         all.put("nodes", nodes);
         all.put("apps", apps);
         return Optional.of(new Snapshot(all, work));
+    }
+
+    private static void addSize(Map<String, Object> fields, AppInfo app) {
+        if (app.isSetDiskBytes()) {
+            fields.put("diskBytes", app.getDiskBytes());
+            AppLimits.quotaBytes(app.getEnvs()).ifPresent(quota -> {
+                fields.put("quotaPercent", Math.round(100.0 * app.getQuotaUsedBytes() / quota));
+                fields.put("overQuota", app.getQuotaUsedBytes() > quota);
+            });
+        }
     }
 
     /** A replica server with its counts of primaries and secondaries. */

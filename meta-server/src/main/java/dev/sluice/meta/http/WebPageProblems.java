@@ -40,6 +40,7 @@ final class WebPageProblems {
                 "name",
                 app -> !Objects.equals(app.get("healthy"), app.get("partitions")));
         found.add("Apps with an overdue load", apps, "name", app -> is(app, "loadOverdue") && !isFromTheFuture(app));
+        found.add("Apps that are over their quota", apps, "name", app -> is(app, "overQuota"));
         found.add("Apps with data from the future", apps, "name", WebPageProblems::isFromTheFuture);
         for (String kind : List.of("load", "checkpoint")) {
             found.add(

@@ -186,6 +186,17 @@ public final class LeaderGate {
         return writeThenRun(rpc, command, Function.identity(), refuse);
     }
 
+    /** Like {@link #write}, for a command that could change the limits of an app. */
+    public <Q extends TBase<?, ?>, R extends TBase<?, ?>> LeaderGate writeWithinLimits(
+            Rpc<Q, R> rpc, Function<Q, Command<R>> command, Function<ErrorCode, R> refuse) {
+        Function<String, R> deny = hint -> ReplyHints.with(refuse.apply(ErrorCode.ERR_ACL_DENY), hint);
+        return runAsyncFor(
+                rpc,
+                (caller, request) ->
+                        leader.submit(LockedEnvs.guard(caller.permissions(), command.apply(request), deny)),
+                refuse);
+    }
+
     /**
      * Answers {@code rpc} once the command's decision is committed and has taken effect for clients. Some clients time out earlier and
      * retry; a retry gets the reply of the original request instead of "already exists".

@@ -20,6 +20,7 @@ final class AppMeasurement {
 
     private final List<Partition> partitions;
     private final ReplicaServerAccess nodes;
+    private final boolean forQuota;
     private final CompletableFuture<SetSize> result = new CompletableFuture<>();
     private final AtomicInteger asked = new AtomicInteger();
     private final AtomicInteger answered = new AtomicInteger();
@@ -29,18 +30,27 @@ final class AppMeasurement {
     /** Older servers do not count entities. */
     private volatile boolean lacksEntities;
 
-    private AppMeasurement(List<Partition> partitions, ReplicaServerAccess nodes) {
+    private AppMeasurement(List<Partition> partitions, ReplicaServerAccess nodes, boolean forQuota) {
+        this.forQuota = forQuota;
         this.partitions = partitions;
         this.nodes = nodes;
     }
 
     /** Fails with an {@link IllegalStateException} that names the first partition without an answer. */
     static CompletableFuture<SetSize> start(List<Partition> partitions, ReplicaServerAccess nodes) {
-        AppMeasurement measurement = new AppMeasurement(partitions, nodes);
+        return new AppMeasurement(partitions, nodes, false).run();
+    }
+
+    /** Like {@link #start}, for the bytes of one copy that a quota counts. */
+    static CompletableFuture<Long> quotaBytes(List<Partition> partitions, ReplicaServerAccess nodes) {
+        return new AppMeasurement(partitions, nodes, true).run().thenApply(SetSize::bytes);
+    }
+
+    private CompletableFuture<SetSize> run() {
         for (int call = 0; call < CALLS_MAX; call++) {
-            measurement.askNext();
+            askNext();
         }
-        return measurement.result;
+        return result;
     }
 
     private void askNext() {
@@ -54,8 +64,9 @@ final class AppMeasurement {
             fail(partition, "it has no primary");
             return;
         }
-        PartitionSizeRequest request =
-                new PartitionSizeRequest(Wire.gpid(partition.gpid()), COUNTED_ROWS_MAX / partitions.size());
+        PartitionSizeRequest request = new PartitionSizeRequest(
+                        Wire.gpid(partition.gpid()), COUNTED_ROWS_MAX / partitions.size())
+                .setForQuota(forQuota);
         var unused = nodes.measure(primary, request).whenComplete((reply, failure) -> {
             if (failure != null) {
                 Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
@@ -82,7 +93,7 @@ final class AppMeasurement {
     }
 
     private void fail(Partition partition, String why) {
-        result.completeExceptionally(new IllegalStateException(
-                "the size guard needs the size of partition " + partition.gpid() + ", but " + why));
+        result.completeExceptionally(new IllegalStateException((forQuota ? "the quota" : "the size guard")
+                + " needs the size of partition " + partition.gpid() + ", but " + why));
     }
 }

@@ -129,6 +129,7 @@ public final class LoadHandlers {
         LoadStartCheck check;
         try {
             check = LoadStartCheck.of(leader.state(), request);
+            check.requireLockedGuard(caller.permissions());
         } catch (Refusal e) {
             return CompletableFuture.completedFuture(refused(e));
         }
@@ -237,6 +238,9 @@ public final class LoadHandlers {
             CompletableFuture<StartBulkLoadResponse> answer) {
         List<ManifestPin> pins = set.pins();
         var unused = SizeGuard.check(state, load.plan(), set.size(), SizeGuard.now(leader), driver.nodes())
+                .thenCombine(
+                        QuotaCheck.check(state, load.plan().appId(), set.size(), driver.nodes()),
+                        (small, large) -> small.or(() -> large))
                 .whenComplete((rejection, failure) -> loop.execute(() -> {
                     if (failure != null) {
                         Throwable cause = failure.getCause() == null ? failure : failure.getCause();

@@ -18,7 +18,9 @@ import dev.sluice.common.data.RestoreEnvs;
 import dev.sluice.common.security.Permissions;
 import dev.sluice.common.security.Right;
 import dev.sluice.meta.access.SetOwners;
+import dev.sluice.meta.access.StoreRoots;
 import dev.sluice.meta.access.StoredSet;
+import dev.sluice.meta.leader.LockedEnvs;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.CheckpointRun;
 import dev.sluice.meta.state.LoadOrigin;
@@ -126,6 +128,15 @@ final class LoadStartCheck {
 
     App app() {
         return app;
+    }
+
+    /** A request may override the app's size guard, unless an operator has locked it. */
+    void requireLockedGuard(Permissions client) throws Refusal {
+        if (mode == LoadMode.REPLACE
+                && LockedEnvs.binds(client, app, LoadEnvs.MIN_SIZE_PERCENT)
+                && minSizePercent() < LoadEnvs.minSizePercent(app.envs()).orElse(0)) {
+            throw new Refusal(ErrorCode.ERR_ACL_DENY, LockedEnvs.deny(client, app, LoadEnvs.MIN_SIZE_PERCENT));
+        }
     }
 
     /** True if nothing is to be committed. */
@@ -304,8 +315,9 @@ final class LoadStartCheck {
         } catch (SourceException e) {
             throw refusal(app, ErrorCode.ERR_FILE_OPERATION_FAILED, "file_provider error", e);
         }
-        BulkLoadInfo info = readInfo(store, location, app);
+
         List<StoredSet> reached = requireReadable(app, store, location, state, client);
+        BulkLoadInfo info = readInfo(store, location, app);
         try {
             info.requireFits(location.infoPath(), app.id(), app.partitionCount());
         } catch (SourceException e) {
@@ -324,12 +336,22 @@ final class LoadStartCheck {
             return List.of();
         }
         List<StoredSet> reached;
+        Optional<String> denial;
         try {
             reached = StoredSet.reachedFrom(store, location);
+            denial = SetOwners.findDenial(state, client, Optional.of(app), reached);
+            if (denial.isEmpty()) {
+                denial = StoreRoots.findDenial(
+                        state,
+                        client,
+                        app,
+                        Right.READ,
+                        reached.stream().map(StoredSet::place).toList());
+            }
         } catch (SourceException e) {
             throw refusal(app, ErrorCode.ERR_FS_INTERNAL, "cannot determine whose rows the set holds", e);
         }
-        Optional<String> denial = SetOwners.findDenial(state, client, Optional.of(app), reached);
+
         if (denial.isPresent()) {
             throw new Refusal(ErrorCode.ERR_ACL_DENY, denial.get());
         }

@@ -6,12 +6,18 @@ import dev.sluice.bulkload.load.KeepWrites;
 import dev.sluice.bulkload.load.LoadPlan;
 import dev.sluice.bulkload.load.LoadSource;
 import dev.sluice.bulkload.load.app.AppLoad;
+import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.store.BlockStoreException;
 import dev.sluice.bulkload.store.BlockStores;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.FormatFeature;
 import dev.sluice.common.rpc.AdminRpcs;
+import dev.sluice.common.rpc.Caller;
 import dev.sluice.common.rpc.Wire;
+import dev.sluice.common.security.AppLimits;
+import dev.sluice.common.security.Permissions;
+import dev.sluice.common.security.Right;
+import dev.sluice.meta.access.StoreRoots;
 import dev.sluice.meta.leader.LeaderGate;
 import dev.sluice.meta.leader.MetaLeader;
 import dev.sluice.meta.state.App;
@@ -27,9 +33,11 @@ import dev.sluice.wire.bulkload.QueryLoadTargetResponse;
 import dev.sluice.wire.bulkload.StoreDirectory;
 import dev.sluice.wire.bulkload.TargetLoad;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
@@ -54,14 +62,14 @@ public record LoadTargetHandler(
     private static final String UNKNOWN_STORE = "unknown";
 
     public void register(LeaderGate gate) {
-        gate.runAsync(AdminRpcs.QUERY_LOAD_TARGET, this::query, error -> reply(error, ""));
+        gate.runAsyncFor(AdminRpcs.QUERY_LOAD_TARGET, this::query, error -> reply(error, ""));
     }
 
     private static QueryLoadTargetResponse reply(ErrorCode code, String hint) {
         return new QueryLoadTargetResponse().setErr(Wire.error(code)).setHint(hint);
     }
 
-    private CompletableFuture<QueryLoadTargetResponse> query(QueryLoadTargetRequest request) {
+    private CompletableFuture<QueryLoadTargetResponse> query(Caller caller, QueryLoadTargetRequest request) {
         Map<String, String> envs = request.isSetEnvs() ? request.getEnvs() : Map.of();
         Optional<String> problem = findEnvProblem.apply(envs);
         if (problem.isPresent()) {
@@ -69,25 +77,36 @@ public record LoadTargetHandler(
         }
         MetaState state = leader.state();
         QueryLoadTargetResponse target = describe(state, request.getAppName(), envs);
+        Permissions client = caller.permissions();
+        if (!client.has(Right.OPERATE)) {
+            target.setPermittedApps(state.apps().stream()
+                    .filter(app -> app.isAvailable() && client.has(Right.OPERATE, app.envs()))
+                    .map(App::name)
+                    .toList());
+        }
         if (request.isSetExportCheck()) {
             state.findApp(request.getAppName())
                     .filter(app -> !isAboutToChange(state, app))
                     .ifPresent(app -> target.setVerdict(judge(state, app, request)));
         }
-        if (!request.isSetPlace()) {
+        if (!request.isSetPlace() && !request.isWantsRoots()) {
             return CompletableFuture.completedFuture(target);
         }
         return CompletableFuture.supplyAsync(
                 () -> {
                     try {
-                        return target.setDirectory(locate(request));
+                        return request.isWantsRoots()
+                                ? target.setRoots(localRoots(state, target.getAppId()))
+                                : target.setDirectory(locate(state, client, request));
+                    } catch (LoadStartCheck.Refusal e) {
+                        return reply(e.code(), String.valueOf(e.getMessage()));
                     } catch (SourceException e) {
                         return reply(e.code(), String.valueOf(e.getMessage()));
                     } catch (BlockStoreException e) {
                         return reply(ErrorCode.ERR_FILE_OPERATION_FAILED, String.valueOf(e.getMessage()));
                     }
                 },
-                storeThreads.of(UNKNOWN_STORE, request.getPlace()));
+                storeThreads.of(UNKNOWN_STORE, request.isSetPlace() ? request.getPlace() : ""));
     }
 
     private static boolean isAboutToChange(MetaState state, App app) {
@@ -105,18 +124,67 @@ public record LoadTargetHandler(
                 state, app, export, check.isIfNewer(), leader.clock().medianMs());
     }
 
-    private StoreDirectory locate(QueryLoadTargetRequest request) throws SourceException, BlockStoreException {
-        String place = request.getPlace().isEmpty() ? defaultRoot : request.getPlace();
+    private StoreDirectory locate(MetaState state, Permissions client, QueryLoadTargetRequest request)
+            throws SourceException, BlockStoreException, LoadStartCheck.Refusal {
+        Optional<App> app = state.findApp(request.getAppName());
+        List<String> roots = AppLimits.roots(
+                app.isPresent() ? app.get().envs() : request.isSetEnvs() ? request.getEnvs() : Map.of());
+        String place =
+                !request.getPlace().isEmpty() ? request.getPlace() : roots.isEmpty() ? defaultRoot : roots.get(0);
         BlockStores.Place found = stores.find(place.isEmpty() ? stores.onlyRoot() : place);
         if (request.isSetProbe()) {
             String directory = found.path().equals("/") ? "" : found.path();
-            var unused = stores.require(found.provider()).size(directory + "/" + request.getProbe());
+            BlockStore store = stores.require(found.provider());
+            String probe = directory + "/" + request.getProbe();
+            if (app.isPresent()) {
+                requireInRoots(state, client, app.get(), store.describe(probe), store.describe(found.path()));
+            }
+            var unused = store.size(probe);
         }
         return new StoreDirectory(
                 stores.require(found.provider()).describe(found.path()),
                 found.provider(),
                 found.path(),
                 stores.argsForClients(found.provider()));
+    }
+
+    /** The directories that the app's recorded loads and checkpoints have used, and the default root if that applies. */
+    private List<String> localRoots(MetaState state, int appId) throws SourceException {
+        Set<BlockStores.Place> used = new HashSet<>();
+        state.loadHistoryOf(appId).loads().stream()
+                .map(RecordedLoad::source)
+                .forEach(source -> used.add(new BlockStores.Place(source.provider(), source.root())));
+        state.checkpointsOf(appId)
+                .made()
+                .forEach(made -> used.add(new BlockStores.Place(made.provider(), made.root())));
+        List<String> roots = new ArrayList<>();
+        for (BlockStores.Place place : used) {
+            if (stores.names().contains(place.provider()) && !stores.isRemote(place.provider())) {
+                roots.add(stores.require(place.provider()).describe(place.path()));
+            }
+        }
+        if (defaultRoot.startsWith("/")
+                && state.findApp(appId)
+                        .filter(app -> AppLimits.roots(app.envs()).isEmpty())
+                        .isPresent()) {
+            roots.add(defaultRoot);
+        }
+        return roots;
+    }
+
+    private static void requireInRoots(MetaState state, Permissions client, App app, String file, String directory)
+            throws SourceException, LoadStartCheck.Refusal {
+        StoreRoots.Verdict verdict = StoreRoots.judge(state, client, app, Right.READ, file);
+        if (verdict == StoreRoots.Verdict.FOREIGN) {
+            throw new LoadStartCheck.Refusal(
+                    ErrorCode.ERR_ACL_DENY,
+                    client.deny(Right.READ, "use " + directory) + ", which " + StoreRoots.explain(verdict, app));
+        }
+        // This is no denial: the client copies a finished set that the servers will not read in place.
+        if (verdict == StoreRoots.Verdict.OUTSIDE) {
+            throw new LoadStartCheck.Refusal(
+                    ErrorCode.ERR_INVALID_PARAMETERS, directory + " " + StoreRoots.explain(verdict, app));
+        }
     }
 
     private QueryLoadTargetResponse describe(MetaState state, String name, Map<String, String> envs) {

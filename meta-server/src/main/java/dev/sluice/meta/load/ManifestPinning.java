@@ -20,7 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the manifests of a load and commits their digests in batches. Fails the load if they cannot be read, the size guard rejects them, or the nodes lack disk space.
+ * Reads the manifests of a load and commits their digests in batches. Fails the load if they cannot be read, the size guard or the quota rejects them, or the nodes lack disk space.
  * Confined to the leader's event loop.
  */
 final class ManifestPinning {
@@ -78,7 +78,8 @@ final class ManifestPinning {
         if (attempt == 1) {
             warnOfLostFields(plan, set);
         }
-        if (plan.conditionsOrNone().minSizePercent() == 0) {
+        if (plan.conditionsOrNone().minSizePercent() == 0
+                && QuotaCheck.quotaOf(leader.state(), plan.appId()).isEmpty()) {
             pin(plan.appId(), plan.loadId(), set, 0);
             return;
         }
@@ -92,6 +93,9 @@ final class ManifestPinning {
             return;
         }
         var unused = SizeGuard.check(leader.state(), plan, set.size(), SizeGuard.now(leader), nodes)
+                .thenCombine(
+                        QuotaCheck.check(leader.state(), plan.appId(), set.size(), nodes),
+                        (small, large) -> small.or(() -> large))
                 .whenComplete((rejection, failure) -> loop.execute(() -> {
                     if (failure != null) {
                         LOG.info("app {}: load {} waits: {}", plan.appId(), plan.loadId(), failure.getMessage());

@@ -16,6 +16,7 @@ import dev.sluice.common.rpc.InternalRpcs;
 import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.RpcClient;
 import dev.sluice.common.rpc.Wire;
+import dev.sluice.common.security.AppLimits;
 import dev.sluice.meta.access.StoredSet;
 import dev.sluice.meta.leader.LeaderGate;
 import dev.sluice.meta.leader.MetaLeader;
@@ -58,6 +59,11 @@ public record PrefetchHandler(
         CompletableFuture<PrefetchBulkLoadResponse> answer;
         try {
             App app = requireApp(request);
+            if (AppLimits.quotaBytes(app.envs()).isPresent() && !request.isIsWithdrawn()) {
+                throw new Refusal(
+                        ErrorCode.ERR_OPERATION_DISABLED,
+                        "an app with a quota downloads nothing until the size of the set is known");
+            }
             FileSetLocation set = FileSetLocation.parse(request.getRootPath(), request.getClusterName(), app.name());
             answer = request.getManifests().isEmpty() || request.isIsWithdrawn()
                     ? CompletableFuture.completedFuture(forward(request, app, set, Map.of(), List.of()))

@@ -65,6 +65,7 @@ public final class NodeRegistry implements StateListener {
     private final Map<HostPort, NodeSession> sessions = new TreeMap<>();
     private final NodeFailureDetector livenessByNode;
     private final List<ReportListener> listeners = new ArrayList<>();
+    private final AppSizes appSizes = new AppSizes();
     private volatile NodeHealthTracker health = new NodeHealthTracker(0);
     private long term;
     private long nextListingMs;
@@ -93,6 +94,7 @@ public final class NodeRegistry implements StateListener {
         if (livenessByNode.statuses().get(node) == NodeLiveness.DEAD) {
             leader.clock().remove(node);
             health.onDead(node);
+            appSizes.forget(node);
         } else {
             leader.clock().expect(node);
         }
@@ -159,6 +161,10 @@ public final class NodeRegistry implements StateListener {
     /** The number of members that a write needs. */
     int minReplicaCount() {
         return options.minReplicaCount();
+    }
+
+    public AppSizes appSizes() {
+        return appSizes;
     }
 
     public NodeDirectives directives() {
@@ -240,6 +246,7 @@ public final class NodeRegistry implements StateListener {
         }
         sessions.values().forEach(NodeSession::disconnect);
         sessions.clear();
+        appSizes.clear();
         health = new NodeHealthTracker(loop.nowMs());
         livenessByNode.clear();
         leader.clock().clear();
@@ -276,6 +283,7 @@ public final class NodeRegistry implements StateListener {
         }
         livenessByNode.forget(node);
         health.forget(node);
+        appSizes.forget(node);
         leader.clock().remove(node);
     }
 
@@ -399,6 +407,7 @@ public final class NodeRegistry implements StateListener {
         }
         session.lastHeardMs = loop.nowMs();
         health.onHeartbeat(session.address, beat, loop.nowMs());
+        appSizes.onHeartbeat(session.address, beat);
         ClusterClock clock = leader.clock();
         clock.onHeartbeat(
                 session.address, beat.isSetWallMs() ? OptionalLong.of(beat.getWallMs()) : OptionalLong.empty());
@@ -408,6 +417,7 @@ public final class NodeRegistry implements StateListener {
                     .setFormat(leader.state().format())
                     .setWallMs(loop.wallMs())
                     .setBarred(health.of(session.address).barred())
+                    .setOverQuota(appSizes.overQuota(session.address, leader.state()))
                     .setLeaderClockConfirmed(clock.agreedMs().isPresent())
                     .setNodeClockConfirmed(clock.isConfirmed(session.address))
                     .setReportPause(

@@ -122,6 +122,16 @@ public sealed interface AppRecord extends MetaRecord {
             deleted = List.copyOf(deleted);
         }
 
+        /** The change after which the app has exactly these envs. */
+        public static AppEnvsChanged replacing(App app, SortedMap<String, String> envs) {
+            return new AppEnvsChanged(
+                    app.id(),
+                    envs,
+                    app.envs().keySet().stream()
+                            .filter(env -> !envs.containsKey(env))
+                            .toList());
+        }
+
         @Override
         public MetaState replayOn(MetaState state) {
             App app = state.requireApp(appId);

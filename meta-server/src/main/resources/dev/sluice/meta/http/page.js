@@ -161,7 +161,9 @@ function fillApp(details, app) {
   const [name, size, age, state] = details.firstElementChild.children;
   details.dataset.name = app.name;
   text(name, app.name);
-  text(size, "id " + app.id + ", " + counted(app.partitions, "partition") + " × " + app.replicas);
+  text(size, "id " + app.id + ", " + counted(app.partitions, "partition") + " × " + app.replicas
+    + (app.diskBytes === undefined ? "" : ", " + bytes(app.diskBytes))
+    + (app.quotaPercent === undefined ? "" : ", " + app.quotaPercent + "% of its quota"));
   show(age, app.dataAgeSeconds === undefined ? "" : dataAge(app));
   age.className = app.loadOverdue ? "bad" : "soft";
   const [words, kind] = health(app);

@@ -14,8 +14,10 @@ import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.FunctionLevel;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Partition;
+import dev.sluice.wire.internal.AppSize;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -139,5 +141,10 @@ final class FakePartitionAdmin implements PartitionAdmin {
             }
         });
         return dead;
+    }
+
+    @Override
+    public Optional<AppSize> findSize(int appId) {
+        return Optional.empty();
     }
 }

@@ -21,7 +21,7 @@ class EpochHoldRulesTest {
     private static final long EPOCH = 7;
     private static final String ODD_NAME = "a,b=c@EXAMPLE.ORG/ü %";
     private static final AccessRules RULES =
-            new AccessRules(true, Set.of(), Set.of("root"), Set.of(), Set.of(), false, 10);
+            new AccessRules(true, Set.of(), Set.of("root"), Set.of(), Set.of(), false, false, 10);
 
     private final TreeMap<String, String> envs = new TreeMap<>();
 

@@ -3,6 +3,7 @@ package dev.sluice.replica.admin;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.server.RpcAuthorizer;
+import dev.sluice.common.security.AppAccess;
 import dev.sluice.replica.driver.Replica;
 import dev.sluice.replica.driver.ReplicaView;
 import dev.sluice.replica.lifecycle.Replicas;
@@ -47,6 +48,7 @@ public record AppEnvLookup(Replicas replicas) implements RpcAuthorizer.Apps {
 
     private static Map<String, String> envsOf(@Nullable Replica replica) {
         AppDescription app = replica == null ? null : replica.view().app();
-        return app == null || app.getEnvs() == null ? Map.of() : app.getEnvs();
+        // Without a serving replica, the handler's error must reach the client, which then looks for the primary.
+        return app == null ? Map.of(AppAccess.WRITERS, "*") : Objects.requireNonNullElse(app.getEnvs(), Map.of());
     }
 }

@@ -15,7 +15,7 @@ import dev.sluice.wire.internal.PartitionSizeReply;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 
-/** Tells the meta leader's size guard how large the rows of a primary are. */
+/** Tells the meta leader's size guard and quota check how large the rows of a primary are. */
 public final class PartitionSizeHandler {
     private PartitionSizeHandler() {}
 
@@ -29,6 +29,11 @@ public final class PartitionSizeHandler {
                             Replica replica = replicas.find(Wire.gpid(request.getGpid()));
                             if (replica == null || replica.view().role() != RoleName.PRIMARY) {
                                 responder.reply(new PartitionSizeReply(Wire.error(ErrorCode.ERR_INVALID_STATE), 0, 0));
+                                return;
+                            }
+                            if (request.isForQuota()) {
+                                long bytes = AppSpace.sizeOf(replica.path()).getQuotaBytes();
+                                responder.reply(new PartitionSizeReply(Wire.error(ErrorCode.ERR_OK), 0, bytes));
                                 return;
                             }
                             RowsEstimate size = RowsEstimate.of(

@@ -149,6 +149,9 @@ public final class NodeStream implements AutoCloseable {
         /** Called with the paths of the disks that the leader bars from joining partitions. */
         default void onBarred(List<String> paths) {}
 
+        /** Called with the ids of the apps that are over their quota. */
+        default void onOverQuota(List<Integer> appIds) {}
+
         /** Empty for none. */
         default String rack() {
             return "";
@@ -421,6 +424,7 @@ public final class NodeStream implements AutoCloseable {
         beatsSentAtMs.keySet().removeIf(sequence -> sequence <= reply.getSequence());
         agreedClock.onHeartbeatReply(reply, leaseMs);
         node.onBarred(reply.isSetBarred() ? reply.getBarred() : List.of());
+        node.onOverQuota(reply.isSetOverQuota() ? reply.getOverQuota() : List.of());
         raiseFormat(reply.getFormat());
         reportPause = Math.max(1, Math.min(reply.getReportPause(), REPORT_PAUSE_MAX));
         if (leased && !lease.isValid()) {

@@ -10,6 +10,7 @@ import dev.sluice.replica.node.Lease;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 
 /** Sets up the handlers for client reads and writes, and owns the open scans. */
@@ -32,6 +33,7 @@ public final class ClientHandlers implements AutoCloseable {
             RpcHandlers handlers,
             Replicas replicas,
             BooleanSupplier deniesClients,
+            IntPredicate isOverQuota,
             Lease lease,
             Clock clock,
             HostPort self,
@@ -42,7 +44,7 @@ public final class ClientHandlers implements AutoCloseable {
         RequestThrottler gates = new RequestThrottler(replicas, deniesClients, clock);
         Admission admission = new Admission(lease, writeBytesMax);
         Scans scans = new Scans(clock, readLimits);
-        WriteHandlers writes = new WriteHandlers(gates, admission, clock, self);
+        WriteHandlers writes = new WriteHandlers(gates, admission, isOverQuota, clock, self);
         writes.register(handlers);
         new AtomicHandlers(self).register(handlers, writes);
         new ReadHandlers(gates, admission, clock, self, reads, readLimits, scans, readLatency).register(handlers);

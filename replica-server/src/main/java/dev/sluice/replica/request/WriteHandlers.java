@@ -10,6 +10,7 @@ import dev.sluice.common.rpc.Responder;
 import dev.sluice.common.rpc.Rpc;
 import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.rpc.RpcHandlers.Access;
+import dev.sluice.common.security.AppLimits;
 import dev.sluice.common.time.Clock;
 import dev.sluice.replica.driver.Replica;
 import dev.sluice.replica.mutation.Change.RowChange;
@@ -23,6 +24,7 @@ import dev.sluice.wire.data.UpdateRequest;
 import dev.sluice.wire.data.UpdateResponse;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntPredicate;
 import java.util.function.LongFunction;
 import java.util.function.ToLongFunction;
 import org.apache.thrift.TBase;
@@ -34,12 +36,14 @@ final class WriteHandlers {
 
     private final RequestThrottler gates;
     private final Admission admission;
+    private final IntPredicate isOverQuota;
     private final Clock clock;
     private final String server;
 
-    WriteHandlers(RequestThrottler gates, Admission admission, Clock clock, HostPort self) {
+    WriteHandlers(RequestThrottler gates, Admission admission, IntPredicate isOverQuota, Clock clock, HostPort self) {
         this.gates = gates;
         this.admission = admission;
+        this.isOverQuota = isOverQuota;
         this.clock = clock;
         this.server = self.toString();
     }
@@ -78,6 +82,14 @@ final class WriteHandlers {
             Admission.Verdict verdict =
                     admission.ofWrite(replica.view(), gate.rules(), header, keyHash.applyAsLong(request));
             if (verdict == Admission.Verdict.SERVE) {
+                if (kind != RequestKind.REMOVE
+                        && kind != RequestKind.MULTI_REMOVE
+                        && isOverQuota.test(header.gpid().appId())) {
+                    replica.requests().onRejectedWrite();
+                    responder.fail(LimitExceededException.ofDisk("the app is over its " + AppLimits.QUOTA
+                            + " ('ls -d' shows it): delete rows and compact the app, or ask an operator for more"));
+                    return;
+                }
                 if (!admitsRows(request, header, responder)) {
                     return;
                 }

@@ -53,6 +53,7 @@ final class ClientReads {
                 handlers,
                 node.replicas,
                 () -> false,
+                appId -> false,
                 lease,
                 clock,
                 OneNode.SELF,

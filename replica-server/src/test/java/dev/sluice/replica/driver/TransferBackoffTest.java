@@ -68,6 +68,7 @@ class TransferBackoffTest {
                 handlers,
                 node.replicas,
                 () -> false,
+                appId -> false,
                 lease,
                 clock,
                 OneNode.SELF,

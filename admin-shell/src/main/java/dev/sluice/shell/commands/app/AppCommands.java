@@ -9,6 +9,7 @@ import dev.sluice.common.view.TextTable;
 import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.shell.cli.Seconds;
 import dev.sluice.shell.cli.ShellFailure;
+import dev.sluice.shell.session.AppWarnings;
 import dev.sluice.shell.session.SessionCommand;
 import dev.sluice.wire.admin.AppInfo;
 import dev.sluice.wire.admin.AppStatus;
@@ -68,10 +69,10 @@ public final class AppCommands {
 
         @Option(
                 names = {"-e", "--envs"},
-                split = ",",
+                converter = EnvList.Converter.class,
                 paramLabel = "<key>=<value>",
                 description = "Several envs, separated by commas.")
-        private Map<String, String> envs = new TreeMap<>();
+        private List<EnvList> envs = new ArrayList<>();
 
         @Option(names = "--env", paramLabel = "<key>=<value>", description = "An env of the app. May be repeated.")
         private Map<String, String> singleEnvs = new TreeMap<>();
@@ -92,10 +93,14 @@ public final class AppCommands {
         @Override
         public Integer call() {
             AdminClient admin = session.admin();
-            Map<String, String> allEnvs = new TreeMap<>(envs);
+            Map<String, String> allEnvs = new TreeMap<>();
+            envs.forEach(list -> allEnvs.putAll(list.envs()));
             allEnvs.putAll(singleEnvs);
             int appId = admin.createApp(name, partitionCount, replicaCount, allEnvs, failIfExists);
             PartitionHash.findClientProblem(partitionCount).ifPresent(session::warn);
+            AppWarnings warnings = AppWarnings.of(session, name);
+            warnings.checkEnvs(allEnvs);
+            warnings.checkAccess();
             admin.awaitHealthy(name, waitMs == null ? (int) Math.min(1000 * timeoutS, Integer.MAX_VALUE) : waitMs);
             session.printMessage(
                     json,
@@ -158,6 +163,7 @@ public final class AppCommands {
         @Override
         public Integer call() {
             AppInfo app = session.admin().recallApp(appId, newName);
+            AppWarnings.of(session, app.getAppName()).checkAccessOfOldCopy();
             session.printMessage(json, "recall app " + appId + " as \"" + app.getAppName() + "\" succeed");
             return ExitCodes.DONE;
         }
@@ -177,7 +183,7 @@ public final class AppCommands {
         @Option(
                 names = "--replace",
                 description =
-                        "Drop the app that has the new name, in the same step. The name keeps its access lists, its checkpoint schedule and the envs that this app does not set.")
+                        "Drop the app that has the new name, in the same step. The name keeps its access lists and limits, its checkpoint schedule and the envs that this app does not set.")
         private boolean replace;
 
         @Option(
@@ -193,7 +199,7 @@ public final class AppCommands {
                 boolean hidesLoad = lastLoad > 0 && lastLoad > lastLoad(oldName);
                 Map<String, String> envs = envsOf(newName);
                 OptionalInt dropped = session.admin().replaceApp(oldName, newName, force);
-                warnOfEnvs(envs, envsOf(newName));
+                warnOfEnvs(envs, AppWarnings.of(session, newName).checkAccess());
                 if (hidesLoad) {
                     session.warn("load " + lastLoad + " of the replaced app is newer than any load or restore of '"
                             + oldName + "', and its rows were not carried over");
@@ -273,7 +279,7 @@ public final class AppCommands {
         @Option(
                 names = {"-d", "--detailed"},
                 description =
-                        "Also show app health, sick disks and servers, and what partitions without a primary are waiting for.")
+                        "Also show app health and sizes, sick disks and servers, and what partitions without a primary are waiting for.")
         private boolean detailed;
 
         @Option(

@@ -1,8 +1,10 @@
 package dev.sluice.shell.commands.app;
 
+import dev.sluice.common.security.AppAccess;
 import dev.sluice.common.view.TextTable;
 import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.shell.cli.ShellFailure;
+import dev.sluice.shell.session.AppWarnings;
 import dev.sluice.shell.session.SessionCommand;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -50,6 +52,9 @@ public final class EnvCommands {
                 envs.put(words.get(i), words.get(i + 1));
             }
             session.admin().setAppEnvs(session.requireTableName(), envs);
+            if (!AppAccess.listsOf(envs).isEmpty()) {
+                AppWarnings.of(session, session.requireTableName()).checkAccess();
+            }
             session.printMessage(json, "set app envs succeed");
             return ExitCodes.DONE;
         }
@@ -69,7 +74,7 @@ public final class EnvCommands {
             session.printMessage(json, session.admin().deleteAppEnvs(app, keys));
             // For Pegasus' tools, the server reports success although it keeps the envs that are fixed at creation.
             List<String> kept = keys.stream()
-                    .filter(session.admin().app(app).getEnvs()::containsKey)
+                    .filter(AppWarnings.of(session, app).checkAccess()::containsKey)
                     .toList();
             if (!kept.isEmpty()) {
                 throw new ShellFailure(
@@ -81,7 +86,7 @@ public final class EnvCommands {
 
     @Command(
             name = "clear_app_envs",
-            description = "Removes all envs of an app, or all envs with a prefix, except the access lists.",
+            description = "Removes all envs of an app, or all envs with a prefix, except access lists and limits.",
             footer = {
                 "Examples:",
                 "  clear_app_envs --app orders --all",

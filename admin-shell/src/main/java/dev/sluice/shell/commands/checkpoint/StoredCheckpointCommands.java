@@ -21,6 +21,7 @@ import dev.sluice.shell.commands.bulkload.LoadCommands;
 import dev.sluice.shell.display.DisplayFormats;
 import dev.sluice.shell.display.TaskProgress;
 import dev.sluice.shell.session.AppCommand;
+import dev.sluice.shell.session.AppWarnings;
 import dev.sluice.shell.session.SessionCommand;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -271,8 +272,11 @@ public final class StoredCheckpointCommands {
                 throw new ShellFailure("store arguments need --through: the servers read a checkpoint with the"
                         + " arguments of their [block_service.<name>] section");
             }
-            OperationId load =
-                    session.tracker().startRestore(app, new CheckpointSource(from, epoch, savedApp, replicaCount));
+            OperationId load = session.tracker()
+                    .startRestore(
+                            app,
+                            new CheckpointSource(from, epoch, savedApp, replicaCount),
+                            AppWarnings.of(session, app)::checkAccessOfOldCopy);
             if (watch) {
                 return LoadCommands.watch(session, json, load);
             }

@@ -6,6 +6,7 @@ import dev.sluice.client.SluiceClient;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.command.JsonText;
 import dev.sluice.common.net.HostNames;
+import dev.sluice.common.text.RemoteReply;
 import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.shell.cli.ShellFailure;
 import dev.sluice.shell.session.SessionCommand;

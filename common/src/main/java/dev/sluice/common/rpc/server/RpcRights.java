@@ -34,6 +34,15 @@ final class RpcRights {
         return known == null ? defaultRight(rpc.taskCode()) : known;
     }
 
+    /** True for a change of the cluster or of an app's settings or loads, and for a remote command. A new RPC counts as a change. */
+    static boolean isAudited(Rpc<?, ?> rpc) {
+        return switch (RIGHTS.getOrDefault(rpc.taskCode(), defaultRight(rpc.taskCode()))) {
+            case ADMINISTER -> true;
+            case OPERATE -> !rpc.equals(AdminRpcs.QUERY_LOAD_TARGET) && !rpc.equals(AdminRpcs.PREFETCH_BULK_LOAD);
+            default -> rpc.equals(AdminRpcs.KEEP_EPOCH);
+        };
+    }
+
     private static Map<String, Right> rights() {
         Map<String, Right> rights = new HashMap<>();
         put(

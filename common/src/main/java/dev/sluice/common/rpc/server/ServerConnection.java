@@ -248,6 +248,10 @@ final class ServerConnection extends ByteToMessageDecoder {
             caller = null;
             return;
         }
+        // Meta servers poll each other with remote commands.
+        if (isAdmin && peer == null && RpcRights.isAudited(entry.rpc())) {
+            responder = new AuditedResponder<>(responder, caller(ctx), entry.rpc(), request);
+        }
         if (visitor != null && !visitor.admits(ctx, entry.rpc(), frame.header(), request)) {
             responder.fail(ErrorCode.ERR_ACL_DENY);
             return;

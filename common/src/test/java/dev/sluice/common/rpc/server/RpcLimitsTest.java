@@ -86,7 +86,7 @@ class RpcLimitsTest {
     @ParameterizedTest
     @CsvSource({"false, 1088", "true, 64"})
     void frameBeforeAuthentication(boolean isMandatory, int kibibytes) throws Exception {
-        AccessRules rules = new AccessRules(true, Set.of("node"), Set.of(), Set.of(), Set.of(), isMandatory, 10);
+        AccessRules rules = new AccessRules(true, Set.of("node"), Set.of(), Set.of(), Set.of(), isMandatory, false, 10);
         RpcAuthorizer guard = new RpcAuthorizer(rules, null, (header, request) -> List.of(), new AccessDenialLog());
         try (NettyRpcServer guarded = start(new PortServices(null, code -> RpcMeter.NONE, ServerTlsMode.OFF, guard))) {
             assertFrameLimit(guarded, kibibytes << 10);

@@ -1,4 +1,4 @@
-package dev.sluice.shell.commands.cluster;
+package dev.sluice.common.text;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package dev.sluice.shell.commands.cluster;
+package dev.sluice.common.text;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  *
  * @param content the parsed value if the text is a JSON object or array, otherwise the text itself
  */
-record RemoteReply(String text, Object content) {
+public record RemoteReply(String text, Object content) {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String UNKNOWN_COMMAND = "unknown command '";
     private static final List<String> REFUSALS = List.of(UNKNOWN_COMMAND, "invalid arguments", "expected ", "ERR:");
@@ -23,7 +23,7 @@ record RemoteReply(String text, Object content) {
 
     private static final Pattern FAILED_REPLICA = Pattern.compile(" +\\d+\\.\\d+@\\S+@[PS?] : ERR[:_].*");
 
-    static RemoteReply of(String text) {
+    public static RemoteReply of(String text) {
         if (!text.startsWith("{") && !text.startsWith("[")) {
             return new RemoteReply(text, text);
         }
@@ -35,7 +35,7 @@ record RemoteReply(String text, Object content) {
     }
 
     /** Why the server has not executed the command completely; empty if it has. */
-    Optional<String> findFailure() {
+    public Optional<String> findFailure() {
         if (content instanceof Map<?, ?> fields) {
             if (fields.get("error") instanceof String error && !error.equals("ok")) {
                 return Optional.of(error);
@@ -53,22 +53,22 @@ record RemoteReply(String text, Object content) {
         return REFUSALS.stream().anyMatch(text::startsWith) ? Optional.of(text) : Optional.empty();
     }
 
-    boolean isUnknownCommand() {
+    public boolean isUnknownCommand() {
         return text.startsWith(UNKNOWN_COMMAND);
     }
 
-    boolean isFromFollower() {
+    public boolean isFromFollower() {
         return findFailure()
                 .filter(why -> why.endsWith("is not the meta leader"))
                 .isPresent();
     }
 
-    boolean isByReplica() {
+    public boolean isByReplica() {
         return BY_REPLICA.matcher(text).lookingAt();
     }
 
     /** The ids of the partitions whose replicas executed the command, and the ids of their apps. */
-    Stream<String> processedIds() {
+    public Stream<String> processedIds() {
         return text.lines()
                 .map(String::strip)
                 .filter(line -> line.matches("\\d+\\.\\d+@\\S+@[PS?] : .*"))

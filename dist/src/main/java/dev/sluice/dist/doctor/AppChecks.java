@@ -1,0 +1,97 @@
+package dev.sluice.dist.doctor;
+
+import dev.sluice.client.AdminClient;
+import dev.sluice.client.ClientException;
+import dev.sluice.client.LoadTargets;
+import dev.sluice.common.security.AppAccess;
+import dev.sluice.common.security.AppLimits;
+import dev.sluice.wire.admin.AppInfo;
+import dev.sluice.wire.bulkload.QueryLoadTargetRequest;
+import dev.sluice.wire.bulkload.QueryLoadTargetResponse;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** Checks an app's data age, quota and access lists, and who can read its files in a mounted store. */
+final class AppChecks {
+    private AppChecks() {}
+
+    static List<Finding> of(AppInfo app) {
+        String about = "app " + app.getAppName();
+        List<Finding> findings = new ArrayList<>();
+        if (app.isSetOverdue()) {
+            findings.add(Finding.problem(
+                    about,
+                    app.getOverdue(),
+                    "check its scheduled job; 'load_history -a " + app.getAppName()
+                            + "' in the shell shows its loads"));
+        }
+        long quota = AppLimits.quotaBytes(app.getEnvs()).orElse(Long.MAX_VALUE);
+        if (app.getQuotaUsedBytes() > quota) {
+            findings.add(Finding.problem(
+                    about,
+                    "it refuses loads and writes: it uses " + app.getQuotaUsedBytes() + " bytes of a quota of " + quota,
+                    "delete rows and compact the app, keep fewer generations, or raise " + AppLimits.QUOTA));
+        }
+        if (app.isSetAccessWarning()) {
+            int colon = app.getAccessWarning().lastIndexOf(": ");
+            findings.add(Finding.warning(
+                    about,
+                    app.getAccessWarning().substring(0, colon),
+                    app.getAccessWarning().substring(colon + 2)));
+        }
+        return findings;
+    }
+
+    /** Warns of the directories through which any Unix user of this machine can read the rows of a protected app. */
+    static List<Finding> ofRoots(AdminClient admin, AppInfo app) {
+        if (AppAccess.listsOf(app.getEnvs()).isEmpty()) {
+            return List.of();
+        }
+        Set<String> roots = new TreeSet<>(AppLimits.roots(app.getEnvs()));
+        List<Finding> findings = new ArrayList<>();
+        try {
+            QueryLoadTargetResponse target =
+                    new LoadTargets(admin).query(new QueryLoadTargetRequest(app.getAppName()).setWantsRoots(true));
+            roots.addAll(target.isSetRoots() ? target.getRoots() : List.of());
+            List<Path> reported = new ArrayList<>();
+            for (String root : roots) {
+                if (root.startsWith("/")
+                        && reported.stream().noneMatch(Path.of(root)::startsWith)
+                        && isOpenToOthers(Path.of(root))) {
+                    reported.add(Path.of(root));
+                    findings.add(Finding.warning(
+                            "app " + app.getAppName(),
+                            root + " is world-readable, so every Unix user can export the rows that are stored there",
+                            "run 'chmod o= " + root
+                                    + "', and let the servers read it through their group; give each team its own "
+                                    + AppLimits.ROOTS));
+                }
+            }
+        } catch (ClientException | IOException e) {
+            findings.add(Finding.warning(
+                    "app " + app.getAppName(),
+                    "its directories were not checked: " + e.getMessage(),
+                    "run this on a server"));
+        }
+        return findings;
+    }
+
+    /** The permission to enter suffices, because observers can see the paths below it. */
+    static boolean isOpenToOthers(Path directory) throws IOException {
+        if (!Files.isDirectory(directory)) {
+            return false;
+        }
+        for (Path each = directory.toRealPath(); each != null; each = each.getParent()) {
+            if (!Files.getPosixFilePermissions(each).contains(PosixFilePermission.OTHERS_EXECUTE)) {
+                return false;
+            }
+        }
+        return true;
+    }
+}

@@ -1,0 +1,49 @@
+package dev.sluice.meta.load;
+
+import dev.sluice.bulkload.load.LoadError;
+import dev.sluice.bulkload.load.app.SetSize;
+import dev.sluice.common.ErrorCode;
+import dev.sluice.common.security.AppLimits;
+import dev.sluice.common.view.CountFormat;
+import dev.sluice.meta.state.App;
+import dev.sluice.meta.state.MetaState;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Checks that a set fits into its app's quota, beside all that the app stores: even a replace frees nothing before its publish. The
+ * primaries are asked, because the sizes in heartbeats may predate the previous load.
+ */
+final class QuotaCheck {
+    private QuotaCheck() {}
+
+    static OptionalLong quotaOf(MetaState state, int appId) {
+        return AppLimits.quotaBytes(
+                state.findApp(appId).<Map<String, String>>map(App::envs).orElse(Map.of()));
+    }
+
+    /** Completes with the rejection, if any. Fails if a primary does not answer. */
+    static CompletableFuture<Optional<LoadError>> check(
+            MetaState state, int appId, SetSize set, ReplicaServerAccess nodes) {
+        OptionalLong quota = quotaOf(state, appId);
+        return quota.isEmpty()
+                ? CompletableFuture.completedFuture(Optional.empty())
+                : AppMeasurement.quotaBytes(state.partitionsOf(appId), nodes)
+                        .thenApply(used -> judge(state.requireApp(appId), quota.getAsLong(), used, set.bytes()));
+    }
+
+    private static Optional<LoadError> judge(App app, long quota, long usedByCopy, long setBytes) {
+        int copies = app.maxReplicaCount();
+        if (setBytes == 0 || setBytes <= quota / copies - usedByCopy) {
+            return Optional.empty();
+        }
+        return Optional.of(new LoadError(
+                ErrorCode.ERR_DISK_INSUFFICIENT,
+                "app '" + app.name() + "' uses " + usedByCopy * copies + " bytes of its quota of " + quota
+                        + ", and the load needs " + setBytes * copies + " more for " + CountFormat.of(copies, "replica")
+                        + ": load less, delete rows and compact the app, lower replica.bulk_load_generations_kept, or ask an operator to raise "
+                        + AppLimits.QUOTA));
+    }
+}

@@ -1,0 +1,30 @@
+package dev.sluice.replica.driver;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.wire.internal.AppSize;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class AppSpaceTest {
+    @Test
+    void hardLinksCountOnceAndAQuotaCountsOnlyStoredRows(@TempDir Path replica) throws IOException {
+        Path served = write(replica.resolve("engine/1.sst"), 1);
+        write(replica.resolve("epochs/7/2.sst"), 10);
+        write(replica.resolve("load/3.sst"), 100);
+        write(replica.resolve("log/segment"), 1000);
+        Files.createLink(replica.resolve("epochs/7/1.sst"), served);
+        Files.createLink(replica.resolve("load/1.sst"), served);
+
+        assertThat(AppSpace.sizeOf(replica)).isEqualTo(new AppSize(1111, 11));
+        assertThat(AppSpace.sizeOf(replica.resolve("removed"))).isEqualTo(new AppSize(0, 0));
+    }
+
+    private static Path write(Path file, int bytes) throws IOException {
+        Files.createDirectories(file.getParent());
+        return Files.write(file, new byte[bytes]);
+    }
+}
