@@ -1,22 +1,29 @@
 package dev.sluice.integration.manual;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.client.ClientOptions;
 import dev.sluice.client.SluiceClient;
+import dev.sluice.common.security.AppLimits;
 import dev.sluice.common.security.TlsSettings;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.Readiness;
 import dev.sluice.integration.process.InstalledPackage;
 import dev.sluice.integration.process.InstalledPackage.Run;
 import dev.sluice.integration.process.Programs;
+import dev.sluice.shell.OpenShell;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -32,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ProductionGuideTest {
     private static final List<String> SERVERS = List.of("10.0.0.1", "10.0.0.2", "10.0.0.3");
     private static final String ADMIN = "10.0.0.4";
+    private static final boolean IS_ROOT = "root".equals(System.getProperty("user.name"));
     private static final int PATIENCE_MS = 240_000;
     private static final Pattern EXEC_START = Pattern.compile("(?m)^ExecStart=/usr/bin/sluice (.*)$");
 
@@ -42,7 +50,13 @@ class ProductionGuideTest {
             machine=$1 python=$2
             cd
             sudo() { "$@"; }
-            install() { local words=" $* "; command install ${words/ -o @(sluice|admin) / }; }
+            install() {
+              local words=" $* "
+              words=${words/ -g sluice / }
+              [ $UID != 0 ] || words=${words/ -o ads / -o 65534 }
+              command install ${words/ -o @(sluice|admin|ads) / }
+            }
+            useradd() { install -d -o ads "$machine/ads"; }
             scp() { local target=${*: -1}; cp "${@:1:$#-1}" "$machine/../${target%:}/home"; }
             systemctl() { [ "$1 $2" = 'enable --now' ]; printf '%s\\n' "${@:3}" >"$machine/services"; }
             python3() { "$python" "$@"; }
@@ -84,9 +98,15 @@ class ProductionGuideTest {
             assertThat(output).contains("loaded 290 rows", "[b'London', b'36']", "users_good BLS_SUCCEED");
             assertThat(root(ADMIN).resolve("home/certs/metrics.txt")).content().contains("replicas_max");
 
+            assertThat(output).doesNotContain("WARNING: app");
+            for (Run service : services) {
+                assertThat(service.output()).doesNotContain("denied to", "user=admin");
+            }
+            theSecondTeamStaysWithinItsQuota();
             runNightlyJob();
-            onlyListedUsersHaveAccess();
+            theSecondTeamCannotUseTheServers();
             requireRunning();
+            theSecondTeamCannotReadTheStore();
         }
     }
 
@@ -101,11 +121,73 @@ class ProductionGuideTest {
         assertThat(run(ADMIN, job, 0)).contains("loaded 290 rows");
     }
 
-    private void onlyListedUsersHaveAccess() throws Exception {
-        String read = "sluice shell -a users -c 'get 42 city'";
-        assertThat(run(ADMIN, ". ~/nightly.env; " + read, 0)).contains("London");
-        assertThat(run(ADMIN, ". <(sed s/nightly/prometheus/g ~/nightly.env); " + read, 1))
-                .contains("ERR_ACL_DENY");
+    private void theSecondTeamStaysWithinItsQuota() throws Exception {
+        String load =
+                "sluice load /usr/share/sluice/docs/users.parquet --app clicks --hash-key id --fields '*' --mode merge";
+        assertThat(runAsAds(load, 0)).contains("loaded 290 rows");
+        try (SluiceClient admin = connect("admin")) {
+            admin.admin().setAppEnvs("clicks", Map.of(AppLimits.QUOTA, "1K"));
+        }
+        assertThat(runAsAds(load, 4)).contains("of its quota of 1024");
+    }
+
+    private void theSecondTeamCannotUseTheServers() throws Exception {
+        Path set = lastSet();
+        Files.createSymbolicLink(
+                Files.createDirectories(directory.resolve("shared/sets/ads/linked"))
+                        .resolve("clicks"),
+                set);
+        try (SluiceClient ads = connect("ads")) {
+            OpenShell shell = new OpenShell(ads);
+            for (String command : List.of(
+                    "use users; get 42 city",
+                    "start_bulk_load -a clicks -p shared -r /sets/ads -c linked",
+                    "checkpoint_app users --to /mnt/sluice/backups/clicks",
+                    "checkpoint_app clicks --to /mnt/sluice/backups/users",
+                    "restore_app copy --from /mnt/sluice/backups/users",
+                    "cancel_bulk_load -a users",
+                    "del_app_envs limits.quota_bytes")) {
+                assertThat(shell.run("clicks", local(ADMIN, command)).output())
+                        .as(command)
+                        .contains("ERR_ACL_DENY");
+            }
+            assertThat(shell.run("users", "get 42 city").output()).contains("ERR_ACL_DENY");
+        }
+        assertThat(run(ADMIN, "cat $machine/../*/data/meta-audit.log", 0))
+                .contains(
+                        "user=admin action=create_app app=clicks outcome=ok",
+                        "user=ads action=update_app_env app=clicks outcome=ERR_ACL_DENY");
+    }
+
+    private void theSecondTeamCannotReadTheStore() throws Exception {
+        assumeTrue(IS_ROOT, "acting as another Unix user needs root");
+        assertThat(runAsAds(
+                        "! sluice fileset export " + lastSet() + " && ! sluice load " + lastSet()
+                                + " --app clicks && ! ls /mnt/sluice/backups",
+                        0))
+                .doesNotContain("London", "quota")
+                .containsIgnoringCase("denied");
+    }
+
+    private Path lastSet() throws IOException {
+        try (Stream<Path> files = Files.walk(directory.resolve("shared/sets/shop"))) {
+            return files.filter(file -> file.endsWith("bulk_load_info"))
+                    .map(Path::getParent)
+                    .max(Comparator.naturalOrder())
+                    .orElseThrow();
+        }
+    }
+
+    /** As root, the script runs as another Unix user. */
+    private String runAsAds(String script, int exitCode) throws Exception {
+        Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
+        Files.setPosixFilePermissions(directory.resolve("tmp"), PosixFilePermissions.fromString("rwxrwxrwx"));
+        return run(
+                ADMIN,
+                ". <(sed \"s,$HOME/certs,/home/ads,g; s/nightly/ads/g\" ~/nightly.env); HOME=/home/ads; cd; "
+                        + (IS_ROOT ? "setpriv --reuid 65534 --regid 65534 --clear-groups " : "") + "bash <<'END'\n"
+                        + script + "\nEND",
+                exitCode);
     }
 
     private String run(String machine, String script, int exitCode) throws Exception {
@@ -132,13 +214,17 @@ class ProductionGuideTest {
         }
     }
 
-    private void awaitCluster() throws IOException {
+    private SluiceClient connect(String user) {
         Path certificates = root(ADMIN).resolve("home/certs");
-        TlsSettings admin = TlsSettings.trusting(certificates.resolve("authority.pem"))
-                .as(certificates.resolve("admin.pem"), certificates.resolve("admin.key"));
-        try (SluiceClient client = SluiceClient.connect(
+        TlsSettings tls = TlsSettings.trusting(certificates.resolve("authority.pem"))
+                .as(certificates.resolve(user + ".pem"), certificates.resolve(user + ".key"));
+        return SluiceClient.connect(
                 SluiceClient.parseServers(local(ADMIN, "10.0.0.1:34601,10.0.0.2:34601,10.0.0.3:34601")),
-                ClientOptions.DEFAULTS.withAdminTimeoutMs(PATIENCE_MS).withTls(admin))) {
+                ClientOptions.DEFAULTS.withAdminTimeoutMs(PATIENCE_MS).withTls(tls));
+    }
+
+    private void awaitCluster() throws IOException {
+        try (SluiceClient client = connect("admin")) {
             Readiness.await(client, SERVERS.size(), PATIENCE_MS, this::requireRunning);
             assertThat(Readiness.awaitNewestFormat(client, PATIENCE_MS, this::requireRunning))
                     .isEmpty();
@@ -159,6 +245,7 @@ class ProductionGuideTest {
                 .replaceAll("\\b34801\\b", "" + ports.replicaServers().get(0).port())
                 .replaceAll("\\b34379\\b", "" + ports.replicaServers().get(1).port())
                 .replaceAll("\\b34380\\b", "" + ports.replicaServers().get(2).port())
+                .replace("/home/ads", root(machine) + "/ads")
                 .replace("/etc/sluice", root(machine) + "/etc")
                 .replace("/var/lib/sluice", root(machine) + "/data")
                 .replace("/usr/share/sluice", sluice.home().toString())
