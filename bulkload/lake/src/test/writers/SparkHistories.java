@@ -56,6 +56,7 @@ public final class SparkHistories {
                 .config("spark.log.level", "ERROR")
                 .config("spark.sql.shuffle.partitions", "1")
                 .config("spark.sql.adaptive.enabled", "false")
+                .config("spark.sql.parquet.enableVectorizedReader", "false")
                 .config("spark.sql.codegen.wholeStage", "false")
                 .config("spark.sql.codegen.factoryMode", "NO_CODEGEN")
                 .config("spark.sql.session.timeZone", "UTC")

@@ -119,9 +119,9 @@ def pyiceberg(root, seed):
             table.update_schema().add_column("remark", StringType()).commit()
         else:
             if step == 3:
-                # pyiceberg cannot partition by the last type.
+                # Partitions of type fixed are refused, and pyiceberg writes none of type uuid.
                 with table.update_spec() as spec:
-                    for name, _ in SIMPLE[seed % 3:-1:3]:
+                    for name, _ in SIMPLE[seed % 3:-2:3]:
                         spec.add_identity(name)
             table.append(rows(table.schema().as_arrow()))
         expect(table.metadata_location.removeprefix("file://"), table.scan().to_arrow())

@@ -31,7 +31,8 @@ final class DeltaSchema {
         ColumnMappingMode mode = ColumnMapping.getColumnMappingMode(snapshot.getTableProperties());
         return new TableSchema(
                 new DeltaSchema(mode).struct(snapshot.getSchema()),
-                mode == ColumnMappingMode.ID ? Matching.ID_OR_NAME : Matching.NAME);
+                mode == ColumnMappingMode.ID ? Matching.ID_OR_NAME : Matching.NAME,
+                false);
     }
 
     private TableType.Struct struct(StructType struct) throws IOException {

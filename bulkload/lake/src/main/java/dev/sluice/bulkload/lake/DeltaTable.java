@@ -96,7 +96,11 @@ final class DeltaTable {
             throw new IOException("--snapshot=" + version.get() + ": expected the number of a Delta version");
         }
         try {
-            return (version.isPresent() ? builder.atVersion(Long.parseLong(version.get())) : builder).build(engine);
+            Snapshot snapshot =
+                    (version.isPresent() ? builder.atVersion(Long.parseLong(version.get())) : builder).build(engine);
+            // Kernel parses the schema on first use.
+            var unused = snapshot.getSchema();
+            return snapshot;
         } catch (RuntimeException e) {
             // Kernel has no exception types for some of its limits.
             String reason = Failures.describe(e);
@@ -106,7 +110,7 @@ final class DeltaTable {
             if (e instanceof UnsupportedTableFeatureException
                     || e instanceof UnsupportedProtocolVersionException
                     || reason.contains("data type")) {
-                throw new IOException(reason + " Instead, " + LakeFormats.SPARK_REMEDY, e);
+                throw new IOException(reason + " (Delta Kernel): " + LakeFormats.SPARK_REMEDY, e);
             }
             throw e;
         }

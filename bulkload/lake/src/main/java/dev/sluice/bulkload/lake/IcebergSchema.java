@@ -4,11 +4,9 @@ import dev.sluice.bulkload.input.lake.TableSchema;
 import dev.sluice.bulkload.input.lake.TableSchema.Matching;
 import dev.sluice.bulkload.input.lake.TableType;
 import dev.sluice.bulkload.input.lake.TableType.Simple;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
-import org.apache.avro.generic.GenericFixed;
 import org.apache.iceberg.Schema;
 import org.apache.iceberg.mapping.MappedField;
 import org.apache.iceberg.mapping.NameMapping;
@@ -24,16 +22,14 @@ final class IcebergSchema {
     /** The name mapping is JSON, or empty. */
     static TableSchema of(Schema schema, String nameMapping) {
         return nameMapping.isEmpty()
-                ? new TableSchema(struct(schema.asStruct(), NameMapping.empty()), Matching.ID)
+                ? new TableSchema(struct(schema.asStruct(), NameMapping.empty()), Matching.ID, true)
                 : new TableSchema(
-                        struct(schema.asStruct(), NameMappingParser.fromJson(nameMapping)), Matching.ID_OR_NAME);
+                        struct(schema.asStruct(), NameMappingParser.fromJson(nameMapping)), Matching.ID_OR_NAME, true);
     }
 
     /** Converts a value from the library's internal form. */
     static @Nullable Object constant(@Nullable Object value) {
-        if (value instanceof GenericFixed fixed) {
-            return ByteBuffer.wrap(fixed.bytes().clone());
-        }
+
         return value instanceof CharSequence text ? text.toString() : value;
     }
 

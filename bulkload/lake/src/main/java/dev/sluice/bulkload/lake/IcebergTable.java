@@ -33,6 +33,7 @@ import org.apache.iceberg.TableScan;
 import org.apache.iceberg.deletes.PositionDeleteIndex;
 import org.apache.iceberg.expressions.Expression;
 import org.apache.iceberg.io.CloseableIterable;
+import org.apache.iceberg.types.Type;
 import org.jspecify.annotations.Nullable;
 
 /** Lists one snapshot of an Iceberg table with Iceberg's core library. */
@@ -58,6 +59,12 @@ final class IcebergTable {
         }
         if (!metadata.encryptionKeys().isEmpty()) {
             throw Failures.unsupported("has encrypted files");
+        }
+        // The library expects a length before such a value in a manifest, which other writers rightly omit.
+        if (metadata.specs().stream()
+                .flatMap(spec -> spec.partitionType().fields().stream())
+                .anyMatch(field -> field.type().typeId() == Type.TypeID.FIXED)) {
+            throw Failures.unsupported("is partitioned by a column of type fixed");
         }
         Table table =
                 new BaseTable(new StaticTableOperations(metadata, new IcebergFileIo(files)), "table", report -> {});

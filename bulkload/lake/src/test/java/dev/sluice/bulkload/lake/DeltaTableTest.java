@@ -133,6 +133,15 @@ final class DeltaTableTest {
                 .hasMessageContainingAll(table.toString(), feature, "Spark connector");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"void", "interval day"})
+    void refusesTypesByName(String type) throws IOException {
+        log.commit(protocol(""), metadata("none", "", ID, field(2, "c", type)));
+
+        assertThatThrownBy(() -> Tables.open(table, CURRENT))
+                .hasMessageMatching("(?is).*" + type + ".*Spark connector.*");
+    }
+
     @Test
     void refusesWhatDoesNotFitTheLog() throws IOException {
         log.commit(protocol(""), metadata("none", "", field(1, "id", "string")));

@@ -174,6 +174,10 @@ final class IcebergTableTest {
         commit(FileMetadata.deleteFileBuilder(table.spec()).ofEqualityDeletes(1), file);
         assertThatThrownBy(() -> Tables.open(directory, CURRENT))
                 .hasMessageContainingAll("equality deletes", "Spark connector");
+
+        table.updateSchema().addColumn("code", Types.FixedType.ofLength(2)).commit();
+        table.updateSpec().addField("code").commit();
+        assertThatThrownBy(() -> Tables.open(directory, CURRENT)).hasMessageContaining("type fixed");
     }
 
     private Path ids(String name, int rows) throws IOException {

@@ -24,6 +24,7 @@ final class TableShapes {
     private final Shapes shapes;
     private final Matching matching;
     private final boolean usesIds;
+    private final boolean prefersStoredValues;
     private final Map<Integer, @Nullable Object> partitionValues;
 
     private TableShapes(Footer footer, SnapshotFiles.View table) {
@@ -33,6 +34,7 @@ final class TableShapes {
         this.usesIds = matching != Matching.NAME
                 && footer.schema().children().stream()
                         .anyMatch(column -> column.element().isSetField_id());
+        this.prefersStoredValues = usesIds && table.schema().prefersStoredValues();
         this.partitionValues = table.partitionValues();
     }
 
@@ -87,7 +89,8 @@ final class TableShapes {
     }
 
     private Shape field(Field field, Map<String, Shape> candidates, String path) throws IOException {
-        if (partitionValues.containsKey(field.id())) {
+        if (partitionValues.containsKey(field.id())
+                && !(prefersStoredValues && candidates.containsKey(Integer.toString(field.id())))) {
             return constant(field.type(), partitionValues.get(field.id()), path);
         }
         for (String key : usesIds ? List.of(Integer.toString(field.id())) : field.storedNames()) {

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A Parquet file of a snapshot.
  *
- * @param partitionValues the constants that replace the file's own values, by field id
+ * @param partitionValues constants by field id
  * @param deletes null if no row is deleted
  */
 public record LakeFile(
