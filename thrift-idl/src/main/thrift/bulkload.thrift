@@ -45,11 +45,12 @@ enum ExportOrder {
     SAME_TIME = 3    // only with ifNewer: the same as-of time, and other or unknown content
 }
 
-// Describes the export of a replace that has an as-of time.
+// Describes the export of a load. The first three fields apply to a replace that has an as-of time.
 struct ExportCheck {
     1: bool ifNewer;                 // only a NEWER export is loaded. An older server would skip this, so it needs format version 8
     2: string content = "";          // identifies the rows; empty: the set's manifests do, if the meta leader reads them
     3: i64 expiresAtMs;              // when the last row expires; 0 if never or unknown
+    4: optional string snapshot;     // of a lake table, for the load history
 }
 
 struct ExportVerdict {
@@ -174,6 +175,7 @@ struct LoadHistoryItem {
     16: base.WireErrorCode err = {};
     17: string reason = "";
     18: optional i64 dataAtMs;       // unset if unknown
+    19: optional string snapshot;    // of a lake table
 }
 
 struct QueryLoadHistoryResponse {

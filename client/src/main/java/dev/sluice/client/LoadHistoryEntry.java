@@ -25,6 +25,7 @@ import java.util.OptionalLong;
  * @param loading true until the cleanup has ended and the next load can start
  * @param error why the load failed; {@code ERR_OK} if it did not
  * @param reason the cause of a failure or cancellation; otherwise empty
+ * @param snapshot the snapshot that {@code sluice load} read from a lake table, such as {@code Delta version 7}
  */
 public record LoadHistoryEntry(
         long loadId,
@@ -41,7 +42,44 @@ public record LoadHistoryEntry(
         boolean loading,
         BulkLoadStatus status,
         ErrorCode error,
-        String reason) {
+        String reason,
+        Optional<String> snapshot) {
+
+    /** An entry without a snapshot. */
+    public LoadHistoryEntry(
+            long loadId,
+            String who,
+            Instant startedAt,
+            Duration duration,
+            Optional<LoadSource> source,
+            LoadMode mode,
+            boolean restore,
+            OptionalLong rollbackTo,
+            OptionalLong rows,
+            OptionalLong bytes,
+            Optional<Instant> dataTime,
+            boolean loading,
+            BulkLoadStatus status,
+            ErrorCode error,
+            String reason) {
+        this(
+                loadId,
+                who,
+                startedAt,
+                duration,
+                source,
+                mode,
+                restore,
+                rollbackTo,
+                rows,
+                bytes,
+                dataTime,
+                loading,
+                status,
+                error,
+                reason,
+                Optional.empty());
+    }
 
     static LoadHistoryEntry of(LoadHistoryItem item) {
         LoadMode mode = LoadMode.findByValue(item.getMode());
@@ -67,6 +105,7 @@ public record LoadHistoryEntry(
                 item.isIsLoading(),
                 item.getStatus(),
                 Wire.error(item.getErr()),
-                item.getReason());
+                item.getReason(),
+                Optional.ofNullable(item.getSnapshot()));
     }
 }

@@ -73,6 +73,8 @@ public enum FormatFeature {
     ENTITY_DELETES(9),
     /** The meta state records the entities and field names of loaded tables. */
     TABLE_SIZES(9),
+    /** The load history records the snapshot of a lake table. */
+    LAKE_SNAPSHOTS(9),
     /** Learners wait for a slot before a RocksDB checkpoint is created, reuse files by fingerprint, and report their progress. */
     INCREMENTAL_LEARNING(9),
     /** The envs with an app's quota, store roots, locked envs and maximum replace age, and with the successor of a replaced app. */

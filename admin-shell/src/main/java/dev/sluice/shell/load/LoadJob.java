@@ -142,7 +142,7 @@ final class LoadJob implements AutoCloseable {
             return forecast(cluster, set);
         }
         while (result.isEmpty()) {
-            LoadStarter.Outcome outcome = starting.start(set);
+            LoadStarter.Outcome outcome = starting.start(set, input.snapshot());
             result = outcome instanceof LoadStarter.Started started
                     ? await(cluster, starting, started.load(), writer, input)
                     : Optional.of(LoadResult.ofServed(((LoadStarter.Served) outcome).verdict()));

@@ -126,7 +126,7 @@ final class LoadStarter {
 
     record Served(ExportVerdict verdict) implements Outcome {}
 
-    Outcome start(LoadInput.Prepared prepared) throws SourceException, IOException, StoppedException {
+    Outcome start(LoadInput.Prepared prepared, String snapshot) throws SourceException, IOException, StoppedException {
         LoadInput.Prepared set = prepared;
         while (true) {
             QueryLoadTargetResponse target = cluster.target();
@@ -152,7 +152,7 @@ final class LoadStarter {
                         "load " + running.get().getLoadId() + " of app '" + settings.app()
                                 + "' has not ended (query_bulk_load_status shows it; a held load waits for publish_bulk_load or cancel_bulk_load)");
             } else {
-                Optional<Outcome> outcome = request(set, target);
+                Optional<Outcome> outcome = request(set, snapshot, target);
                 if (outcome.isPresent()) {
                     return outcome.get();
                 }
@@ -161,7 +161,7 @@ final class LoadStarter {
     }
 
     /** Empty if the request has to be repeated, unless it turns out to have been executed. */
-    private Optional<Outcome> request(LoadInput.Prepared set, QueryLoadTargetResponse target)
+    private Optional<Outcome> request(LoadInput.Prepared set, String snapshot, QueryLoadTargetResponse target)
             throws IOException, StoppedException {
         long latest = target.getLoads().stream()
                 .mapToLong(TargetLoad::getLoadId)
@@ -183,7 +183,7 @@ final class LoadStarter {
                     .start(
                             settings.source(set.provider(), set.location()),
                             settings.conditions(),
-                            settings.exportCheck(set));
+                            settings.exportCheck(set).setSnapshot(snapshot.isEmpty() ? null : snapshot));
             if (started.verdict().getOrder() == ExportOrder.SERVED) {
                 return Optional.of(new Served(started.verdict()));
             }

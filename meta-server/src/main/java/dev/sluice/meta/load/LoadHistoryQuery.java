@@ -57,6 +57,7 @@ final class LoadHistoryQuery {
         LoadHistoryItem item = new LoadHistoryItem()
                 .setLoadId(load.loadId())
                 .setWho(origin.who())
+                .setSnapshot(origin.snapshot())
                 .setStartedAtMs(origin.startedAtMs())
                 .setDurationMs(Math.max(0, (running.isPresent() ? nowMs : load.endedAtMs()) - origin.startedAtMs()))
                 .setMode(load.mode())

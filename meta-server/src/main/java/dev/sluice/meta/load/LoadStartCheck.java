@@ -146,10 +146,12 @@ final class LoadStartCheck {
 
     /** What the history records about the load if it starts now. */
     LoadOrigin origin(String who, Found found, long nowMs) {
+        String snapshot = exportCheck().getSnapshot();
         if (!request.isSetAsOfMs()) {
-            return new LoadOrigin(who, nowMs, nowMs, false, mode == LoadMode.REPLACE ? Export.at(nowMs) : null);
+            return new LoadOrigin(
+                    who, nowMs, nowMs, false, mode == LoadMode.REPLACE ? Export.at(nowMs) : null, snapshot);
         }
-        return new LoadOrigin(who, nowMs, Math.min(request.getAsOfMs(), nowMs), false, export(found));
+        return new LoadOrigin(who, nowMs, Math.min(request.getAsOfMs(), nowMs), false, export(found), snapshot);
     }
 
     private Export export(Found found) {

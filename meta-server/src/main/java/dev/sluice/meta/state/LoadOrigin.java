@@ -12,17 +12,25 @@ import org.jspecify.annotations.Nullable;
  * @param startedAtMs by the median of the cluster's clocks, unlike the time in the plan
  * @param dataAtMs the latest time at which the rows can have been current; unused for a rollback
  * @param export null before format version 8, and for a load that adds to the app's rows without an as-of time
+ * @param snapshot the snapshot of a lake table; null for other input, and before format version 9
  */
 public record LoadOrigin(
         String who,
         long startedAtMs,
         long dataAtMs,
         boolean isRestore,
-        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Export export) {
+        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Export export,
+        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String snapshot) {
+    private static final int SNAPSHOT_CHARACTERS_MAX = 64;
     private static final int WHO_CHARACTERS_MAX = 256;
 
     public LoadOrigin {
         who = RecordedLoad.truncate(who, WHO_CHARACTERS_MAX);
+        snapshot = snapshot == null ? null : RecordedLoad.truncate(snapshot, SNAPSHOT_CHARACTERS_MAX);
+    }
+
+    public LoadOrigin(String who, long startedAtMs, long dataAtMs, boolean isRestore, @Nullable Export export) {
+        this(who, startedAtMs, dataAtMs, isRestore, export, null);
     }
 
     public LoadOrigin(String who, long startedAtMs, long dataAtMs, boolean isRestore) {
@@ -31,6 +39,9 @@ public record LoadOrigin(
 
     /** The format version that this origin needs. */
     int since() {
+        if (snapshot != null) {
+            return FormatFeature.LAKE_SNAPSHOTS.since();
+        }
         return export == null ? FormatFeature.LOAD_HISTORY.since() : FormatFeature.EXPORTS.since();
     }
 
@@ -39,6 +50,9 @@ public record LoadOrigin(
     LoadOrigin inFormat(int format) {
         if (format >= since()) {
             return this;
+        }
+        if (FormatFeature.EXPORTS.isIn(format)) {
+            return new LoadOrigin(who, startedAtMs, dataAtMs, isRestore, export);
         }
         return FormatFeature.LOAD_HISTORY.isIn(format) ? new LoadOrigin(who, startedAtMs, dataAtMs, isRestore) : null;
     }

@@ -39,6 +39,15 @@ final class LoadHistoryTest {
     private String text = "text";
 
     @Test
+    void earlierFormatKeepsTheExportWithoutTheSnapshot() {
+        LoadOrigin origin = new LoadOrigin("ada", 2, 1, false, Export.at(1), "Delta version 7");
+
+        assertThat(origin.inFormat(FormatFeature.LAKE_SNAPSHOTS.since())).isEqualTo(origin);
+        assertThat(origin.inFormat(FormatFeature.EXPORTS.since()))
+                .isEqualTo(new LoadOrigin("ada", 2, 1, false, Export.at(1)));
+    }
+
+    @Test
     void keepsTheLastLoadsWithBoundedTexts() throws IOException {
         load(LoadMode.REPLACE, 100, 100);
         for (int i = 1; i <= LoadHistory.LOADS_MAX; i++) {

@@ -68,7 +68,10 @@ final class LoadHistoryCommand extends SessionCommand {
                     load.bytes().isPresent() ? DisplayFormats.bytes(load.bytes().getAsLong()) : "-",
                     DisplayFormats.duration(load.duration().toSeconds()),
                     load.status(),
-                    source(load),
+                    source(load)
+                            + load.snapshot()
+                                    .map(snapshot -> " (" + snapshot + ")")
+                                    .orElse(""),
                     load.reason());
         }
         return table;
@@ -82,6 +85,7 @@ final class LoadHistoryCommand extends SessionCommand {
         fields.put("started", load.startedAt().toString());
         fields.put("data_time", load.dataTime().map(Instant::toString).orElse(null));
         fields.put("source", source(load));
+        fields.put("snapshot", load.snapshot().orElse(null));
         fields.put("mode", mode(load));
         fields.put("rows", orNull(load.rows()));
         fields.put("bytes", orNull(load.bytes()));
