@@ -3,6 +3,7 @@ package dev.sluice.shell;
 import dev.sluice.client.SluiceClient;
 import dev.sluice.common.file.ExtractedLibraries;
 import dev.sluice.common.text.ControlCharacters;
+import dev.sluice.common.text.Secrets;
 import dev.sluice.common.time.LocalTimeZone;
 import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.shell.session.ShellSession;
@@ -10,11 +11,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Instant;
 import org.jline.reader.EndOfFileException;
 import org.jline.reader.LineReader;
 import org.jline.reader.LineReaderBuilder;
 import org.jline.reader.UserInterruptException;
 import org.jline.reader.impl.DefaultParser;
+import org.jline.reader.impl.history.DefaultHistory;
 import org.jline.terminal.Terminal;
 import org.jline.terminal.Terminal.Signal;
 import org.jline.terminal.TerminalBuilder;
@@ -82,6 +85,14 @@ final class Prompt {
                 .terminal(terminal)
                 .appName("sluice")
                 .parser(parser)
+                .history(new DefaultHistory() {
+                    @Override
+                    public void add(Instant time, String line) {
+                        if (!Secrets.areIn(line)) {
+                            super.add(time, line);
+                        }
+                    }
+                })
                 .completer(new ShellCompleter(shell))
                 .variable(LineReader.HISTORY_FILE, history)
                 .variable(LineReader.HISTORY_SIZE, HISTORY_LINES_MAX)

@@ -68,6 +68,16 @@ class PromptTest {
     }
 
     @Test
+    void linesWithCredentialsAreNotSaved() throws IOException {
+        type("restore_app --store-args 'secret_key=hidden'\nuse orders\n");
+
+        assertThat(directory.resolve("history"))
+                .content()
+                .contains("use orders")
+                .doesNotContain("hidden");
+    }
+
+    @Test
     void aHistoryThatOthersCanReadIsMadePrivate() throws IOException {
         Path history = Files.writeString(directory.resolve("history"), "1:ls\n");
         Files.setPosixFilePermissions(history, PosixFilePermissions.fromString("rw-r--r--"));
