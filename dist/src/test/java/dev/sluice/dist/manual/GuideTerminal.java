@@ -88,7 +88,6 @@ final class GuideTerminal {
                         + "/" + path.group().replaceFirst("^/", "")))
                 .replace("127.0.0.1:34601", onebox.metaServers().get(0).toString())
                 .replace("127.0.0.1:34801", onebox.replicaServers().get(0).toString())
-                .replace(" docs/", " ../docs/")
                 .replace(SAMPLE_EPOCH, epoch)
                 .replace(SAMPLE_PUBLIC_KEY, publicKey);
     }

@@ -62,8 +62,8 @@ final class GuidesTest {
             "needs other machines",
             "(s3a?|hdfs)://",
             "needs S3 or HDFS",
-            "(?<!docs/users)\\.parquet",
-            "needs the reader's own file",
+            "\\.parquet",
+            "needs the Parquet plugin",
             "fileset import",
             "needs a Pegasus backup",
             "--as-of|--keep-writes",
@@ -89,6 +89,8 @@ final class GuidesTest {
 
     /** What a guide assumes to have happened before the command that contains the key. */
     private static final Map<String, String> BEFORE = Map.of(
+            "> /tmp/users.csv",
+            shell("create users"),
             "pause_bulk_load --app users",
             shell(NO_SLOTS + "; start_bulk_load -a users -c onebox -p local_service -r /tmp/sets"),
             "clear_bulk_load --app users",

@@ -164,19 +164,22 @@ public final class LoadCommands {
         @Option(
                 names = {"-c", "--cluster", "--cluster-name", "--cluster_name"},
                 defaultValue = "",
-                description = "The cluster name in the path of the file set.")
+                paramLabel = "<name>",
+                description = "Required. The cluster name in the path of the file set.")
         private String clusterName;
 
         @Option(
                 names = {"-p", "--store", "--file-provider-type", "--file_provider_type"},
                 defaultValue = "",
-                description = "Block store: the name of a [block_service.<name>] section.")
+                paramLabel = "<name>",
+                description = "Required. Block store: the name of a [block_service.<name>] section.")
         private String provider;
 
         @Option(
                 names = {"-r", "--root", "--root-path", "--root_path"},
                 defaultValue = "",
-                description = "Root path of the file set in the block store.")
+                paramLabel = "<root>",
+                description = "Required. Root path of the file set in the block store.")
         private String rootPath;
 
         @Option(
