@@ -25,6 +25,7 @@
     <module>admin-shell</module>
     <module>redis-gateway</module>
     <module>dist</module>
+    <module>packaging</module>
     <module>integration-tests</module>
     <module>benchmarks</module>
   </modules>

@@ -49,10 +49,10 @@ quiet_build() {
   say "built"
 }
 
-# Builds a list of modules that need dist, together with the bundled plugins.
+# Builds a list of modules that need dist, together with the bundled plugins. The remaining arguments go to Maven.
 build_with_plugins() {
   local name
-  quiet_build "$1$(printf ',bulkload/%s' "${bundled_plugins[@]}")" -Dmaven.test.skip=true package
+  quiet_build "$1$(printf ',bulkload/%s' "${bundled_plugins[@]}")" "${@:2}" -Dmaven.test.skip=true package
   for name in "${bundled_plugins[@]}"; do
     copy_plugin "$name"
   done
@@ -179,14 +179,10 @@ install_plugin() {
 
 # Builds one or all kinds of package, with everything except a JVM. Packages of the same commit are identical.
 make_package() {
-  local kind=${1:-} target=$home/dist/target modules=dist name version build
+  local kind=${1:-} target=$home/dist/target modules=dist,packaging name version build
   is_one_of "$kind" '' tar deb maven "${optional_plugins[@]}" ||
     die "package '$kind': expected one of: tar deb ${optional_plugins[*]} maven; or no argument for all kinds"
-  if [ "$kind" = maven ]; then
-    make_repository
-    echo "$target/maven"
-    return
-  fi
+  ! is_one_of "$kind" '' maven || modules+=,bulkload/filesets,bulkload/spark
   for name in "${optional_plugins[@]}"; do
     ! is_one_of "$kind" '' "$name" || modules+=,bulkload/$name
   done
@@ -209,24 +205,15 @@ make_package() {
     quiet_maven -pl dist jdeb:jdeb@plugin-deb "-Dsluice.plugin=$name"
     report_package "$kind" "plugin $name" "$target/plugins/sluice-$name-$version".{tar.gz,deb}
   done
-  if [ -z "$kind" ]; then
-    make_repository
-    say "Maven repository for your applications: $target/maven"
+  if is_one_of "$kind" '' maven; then
+    "$home/dist/src/maven/repository" "$home" "${java%/bin/java}" "$target/maven"
+    report_package "$kind" 'Maven repository for your applications' "$target/maven"
   fi
 }
 
 # Takes the requested kind, a description and paths. Without a kind, standard output has only the path of the main archive.
 report_package() {
   if [ -n "$1" ]; then printf '%s\n' "${@:3}"; else say "$2: ${*:3}"; fi
-}
-
-# Builds a Maven repository with the published artifacts.
-make_repository() {
-  need_java jdk
-  need_maven
-  say "building the Maven artifacts …"
-  quiet_maven -Dspotless.check.skip=true -Dmaven.test.skip=true -pl client,bulkload/filesets,bulkload/spark -am package
-  "$home/dist/src/maven/repository" "$home" "$(dirname "$(dirname "$java")")" "$home/dist/target/maven"
 }
 
 # The plugins come from the build, so a package does not depend on what this checkout has installed in plugins/.
@@ -240,7 +227,7 @@ make_archive() {
   for name in "${bundled_plugins[@]}"; do
     cp -r "$home/bulkload/$name/target/plugin" "$top/plugins/$name"
   done
-  pack "$top" "$build" "$2"
+  pack sluice "$top" "$build" "$2"
 }
 
 make_plugin_archive() {
@@ -249,21 +236,24 @@ make_plugin_archive() {
   mkdir -p "${top%/*}" "${3%/*}"
   cp -r "$home/bulkload/$1/target/plugin" "$top"
   cp "$home"/{LICENSE,NOTICE} "$top"
-  pack "$top" "$2" "$3"
+  pack "sluice-$1" "$top" "$2" "$3"
 }
 
-# Marks a staged directory with its build, and moves it into a reproducible archive.
+# Adds the build, the licenses and the bill of materials to a staged directory, and moves it into a reproducible archive.
 pack() {
-  local top=$1 build=$2
+  local name=$1 top=$2 build=$3 archive=$4
   echo "$build" >"$top/BUILD"
   find "$top" -name "*-${build%% *}.jar" -exec "$home/dist/src/archive/repack" "${java%/bin/java}" {} +
+  "$home/packaging/describe" "${java%/bin/java}" "$name" "${build%% *}" "$top"
   tar --create --directory="${top%/*}" --sort=name --owner=0 --group=0 --numeric-owner --mode='u=rwX,go=rX' --mtime='2026-01-01 00:00Z' \
-    "${top##*/}" | gzip -n >"$3"
+    "${top##*/}" | gzip -n >"$archive"
   rm -rf "${top%/*}"
 }
 
 run_benchmark() {
   build benchmarks
+  # A peer runs on the same JDK.
+  export JAVA_HOME=${java%/bin/java}
   if [ "${1:-}" = build ]; then
     build_spark_job "$*"
     prepare_duckdb "$*"

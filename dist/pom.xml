@@ -98,6 +98,11 @@
                   <mapper><type>perm</type><filemode>644</filemode></mapper>
                 </data>
                 <data>
+                  <type>link</type><symlink>true</symlink>
+                  <linkName>/usr/share/doc/sluice/THIRD-PARTY-LICENSES</linkName>
+                  <linkTarget>/usr/share/sluice/THIRD-PARTY-LICENSES</linkTarget>
+                </data>
+                <data>
                   <type>file</type><src>${project.basedir}/../NOTICE</src><dst>/usr/share/doc/sluice/NOTICE</dst>
                   <mapper><type>perm</type><filemode>644</filemode></mapper>
                 </data>
@@ -136,6 +141,11 @@
                 <data>
                   <type>file</type><src>${project.basedir}/../LICENSE</src><dst>/usr/share/doc/sluice-${sluice.plugin}/copyright</dst>
                   <mapper><type>perm</type><filemode>644</filemode></mapper>
+                </data>
+                <data>
+                  <type>link</type><symlink>true</symlink>
+                  <linkName>/usr/share/doc/sluice-${sluice.plugin}/THIRD-PARTY-LICENSES</linkName>
+                  <linkTarget>/usr/share/sluice/plugins/${sluice.plugin}/THIRD-PARTY-LICENSES</linkTarget>
                 </data>
                 <data>
                   <type>file</type><src>${project.basedir}/../NOTICE</src><dst>/usr/share/doc/sluice-${sluice.plugin}/NOTICE</dst>

@@ -30,7 +30,13 @@
     <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-hdfs</artifactId><scope>test</scope></dependency>
     <!-- Only for the build order: ExampleProjectTest reads its jar. -->
     <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-filesets</artifactId><version>${project.version}</version><type>pom</type><scope>test</scope></dependency>
-    <!-- Only for the build order: NoticeTest lists the plugin's jars. -->
+    <!-- Only for the build order: tests package these plugins. -->
+    <dependency><groupId>dev.sluice</groupId><artifactId>packaging</artifactId><version>${project.version}</version><type>pom</type><scope>test</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-lake</artifactId><version>${project.version}</version><type>pom</type><scope>test</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-parquet</artifactId><version>${project.version}</version><type>pom</type><scope>test</scope>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>

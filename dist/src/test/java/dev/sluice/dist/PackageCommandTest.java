@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("process")
 class PackageCommandTest {
     private static final String CHECKOUT = """
-            mkdir -p tools/bin checkout/{bin,config,docs,dist/src/archive}
+            mkdir -p tools/bin checkout/{bin,config,docs,dist/src/archive,packaging}
             cp "$SOURCES"/bin/{sluice,checkout.sh} checkout/bin
             touch checkout/{LICENSE,NOTICE,README.md,CHANGELOG.md,CONTRIBUTING.md,SECURITY.md}
             echo '  <version>1.0</version>' >checkout/pom.xml
@@ -22,9 +22,10 @@ class PackageCommandTest {
             echo 'JAVA_VERSION="17"' >tools/release
             printf '#!/bin/sh\\necho "$@"\\n' | tee tools/bin/java >tools/bin/javac
             echo '#!/bin/sh' >checkout/dist/src/archive/repack
+            echo 'test ! -e unlicensed && echo "$2 $3" | tee "$4/THIRD-PARTY-LICENSES" >"$4/bom.cdx.json"' >checkout/packaging/describe
             cat >tools/bin/mvn <<'END'
             #!/bin/bash
-            mkdir -p dist/target/lib common/target/classes/dev/sluice/common/command
+            mkdir -p dist/target/lib packaging/target common/target/classes/dev/sluice/common/command
             echo "commit=$(cat commit)" >common/target/classes/dev/sluice/common/command/build.properties
             for name in parquet s3 hdfs lake; do
               [[ $* == *bulkload/$name* ]] || continue
@@ -32,7 +33,7 @@ class PackageCommandTest {
               touch bulkload/$name/target/plugin/bulkload-$name-1.0.jar
             done
             END
-            chmod +x tools/bin/* checkout/bin/sluice checkout/dist/src/archive/repack
+            chmod +x tools/bin/* checkout/bin/sluice checkout/dist/src/archive/repack checkout/packaging/describe
             """;
     private static final String INSTALL = """
             mkdir opt
@@ -117,6 +118,17 @@ class PackageCommandTest {
         assertThat(run("checkout/bin/sluice shell")).doesNotContain("building bulkload/lake");
         assertThat(run("checkout/bin/sluice load table")).contains("building bulkload/lake");
         assertThat(run("checkout/bin/sluice load table")).doesNotContain("building");
+    }
+
+    @Test
+    void eachArchiveIsDescribedOrNotBuilt() throws Exception {
+        run("touch unlicensed; checkout/bin/sluice package tar && exit 99; rm unlicensed");
+        assertThat(directory.resolve("checkout/dist/target/sluice-1.0.tar.gz")).doesNotExist();
+
+        run(INSTALL + SLUICE + "plugin hdfs hdfs:1.tar.gz");
+
+        assertThat(run("cat opt/*/bom.cdx.json opt/*/plugins/hdfs/THIRD-PARTY-LICENSES"))
+                .isEqualTo("sluice 1.0\nsluice-hdfs 1.0\n");
     }
 
     @Test

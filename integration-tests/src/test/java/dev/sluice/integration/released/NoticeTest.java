@@ -1,80 +1,117 @@
 package dev.sluice.integration.released;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.jar.JarEntry;
-import java.util.jar.JarFile;
 import java.util.stream.Stream;
+import java.util.zip.ZipFile;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.api.io.TempDir;
 
-/** Compares {@code NOTICE} with the jars that the build has packaged. */
+/** Collects the licenses of the jars that the build has packaged, as {@code bin/sluice package} does. */
 @Tag("long")
 final class NoticeTest {
     private static final Path PROJECT = Path.of("..");
-    private static final Path NOTICE = PROJECT.resolve("NOTICE");
-    private static final String SHADED = "dev/sluice/shaded/";
+    private static final String JDK = System.getProperty("java.home");
+
+    @TempDir
+    private Path directory;
 
     @Test
-    void namesExactlyTheLibrariesOfThePackages() throws IOException {
-        List<String> libraries = new ArrayList<>(librariesIn("dist/target/lib"));
-        for (String plugin : List.of("hdfs", "parquet", "s3")) {
-            libraries.addAll(librariesIn("bulkload/" + plugin + "/target/plugin"));
+    void namesExactlyTheLibrariesOfThePackages() throws Exception {
+        linkJarsOf("dist/target/lib");
+        for (String plugin : List.of("hdfs", "lake", "parquet", "s3")) {
+            linkJarsOf("bulkload/" + plugin + "/target/plugin");
         }
-        List<String> patterns =
-                entries("jars:", " ").map(glob -> glob.replace("*", ".*")).toList();
 
-        assertThat(libraries)
-                .filteredOn(library -> patterns.stream().noneMatch(library::matches))
-                .as("libraries that are missing in NOTICE")
-                .isEmpty();
-        assertThat(patterns)
-                .filteredOn(pattern -> libraries.stream().noneMatch(library -> library.matches(pattern)))
+        run("../packaging/describe", JDK, "sluice", "1.0", directory.toString());
+
+        String licenses = Files.readString(directory.resolve("THIRD-PARTY-LICENSES"));
+        assertThat(Files.readAllLines(PROJECT.resolve("NOTICE")))
+                .filteredOn(line -> line.contains("), https://") && !licenses.contains(line))
                 .as("libraries in NOTICE that no package has")
                 .isEmpty();
+        // Wrong coordinates would hide a library from vulnerability scanners.
+        Path repository = localRepository();
+        assertThat(components(directory.resolve("bom.cdx.json")))
+                .filteredOn(jar -> !jar.path("group").asText().equals("dev.sluice"))
+                .hasSizeGreaterThan(100)
+                .allSatisfy(jar -> assertThat(repository
+                                .resolve(jar.path("group").asText().replace('.', '/'))
+                                .resolve(jar.path("name").asText())
+                                .resolve(jar.path("version").asText()))
+                        .isDirectory());
     }
 
-    @ParameterizedTest
-    @CsvSource({"client, sluice-client", "bulkload/filesets, sluice-filesets", "bulkload/spark, sluice-spark"})
-    void isInEachPublishedJarAndNamesWhatThatJarShades(String module, String artifact) throws IOException {
-        List<String> shaded = entries("shaded:", ", ")
-                .filter(entry -> entry.endsWith(" in " + artifact))
-                .map(entry -> SHADED + entry.substring(0, entry.indexOf(' ')) + "/")
-                .toList();
-        try (JarFile jar = new JarFile(PublishedJars.find(module, artifact).toFile())) {
-            assertThat(jar.getInputStream(jar.getEntry("META-INF/NOTICE")))
-                    .hasBinaryContent(Files.readAllBytes(NOTICE));
-            assertThat(jar.getEntry("META-INF/LICENSE")).isNotNull();
-            assertThat(jar.stream().map(JarEntry::getName))
-                    .filteredOn(name ->
-                            name.endsWith(".class") && (name.startsWith(SHADED) || !name.startsWith("dev/sluice/")))
-                    .isNotEmpty()
-                    .allMatch(name -> shaded.stream().anyMatch(name::startsWith), "is in one of " + shaded);
+    @Test
+    void publishedJarsComeWithLicensesSourcesAndJavadoc() throws Exception {
+        run(
+                "../dist/src/maven/repository",
+                PROJECT.toRealPath().toString(),
+                JDK,
+                directory.resolve("maven").toString());
+
+        assertPublished("sluice-client", "client/SluiceClient", "JCTools", "io.netty", "org.apache.thrift");
+        assertPublished("sluice-filesets", "bulkload/build/FileSetBuilder", "Apache Thrift", "org.apache.thrift");
+        assertPublished(
+                "sluice-spark", "bulkload/spark/SluiceSource", "FastDoubleParser", "com.fasterxml.jackson.core");
+    }
+
+    private void assertPublished(String artifact, String type, String library, String... shadedGroups)
+            throws IOException {
+        String version = PublishedJars.version();
+        String base = directory + "/maven/dev/sluice/" + artifact + "/" + version + "/" + artifact + "-" + version;
+        assertThat(entry(base + ".jar", "META-INF/LICENSE")).contains("Apache License");
+        assertThat(entry(base + ".jar", "META-INF/NOTICE")).isEqualTo(Files.readString(PROJECT.resolve("NOTICE")));
+        assertThat(entry(base + ".jar", "META-INF/THIRD-PARTY-LICENSES"))
+                .contains(library)
+                .doesNotContain("Ratis");
+        assertThat(entry(base + "-sources.jar", "dev/sluice/" + type + ".java")).contains("package dev.sluice.");
+        assertThat(entry(base + "-javadoc.jar", "dev/sluice/" + type + ".html")).contains("Method Summary");
+        assertThat(components(Path.of(base + "-cyclonedx.json")))
+                .map(jar -> jar.path("group").asText())
+                .containsOnly(shadedGroups);
+    }
+
+    private void linkJarsOf(String built) throws IOException {
+        Path links = Files.createDirectories(directory.resolve(built));
+        try (Stream<Path> files = Files.list(PROJECT.resolve(built))) {
+            for (Path file : files.toList()) {
+                Files.createSymbolicLink(links.resolve(file.getFileName()), file.toRealPath());
+            }
         }
     }
 
-    /** The names of the third-party jars in a directory, without their versions. */
-    private static List<String> librariesIn(String directory) throws IOException {
-        String own = "-" + PublishedJars.version() + ".jar";
-        try (Stream<Path> files = Files.list(PROJECT.resolve(directory))) {
-            return files.map(file -> file.getFileName().toString())
-                    .filter(name -> name.endsWith(".jar") && !name.endsWith(own))
-                    .map(name -> name.replaceFirst("-\\d.*", ""))
-                    .toList();
+    private static Path localRepository() {
+        return Releases.classPath().stream()
+                .map(jar -> jar.toString().split("/org/rocksdb/", -1))
+                .filter(parts -> parts.length == 2)
+                .map(parts -> Path.of(parts[0]))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private static JsonNode components(Path bom) throws IOException {
+        return new ObjectMapper().readTree(bom.toFile()).path("components");
+    }
+
+    private static String entry(String file, String name) throws IOException {
+        try (ZipFile jar = new ZipFile(file)) {
+            assertThat(jar.getEntry(name)).as("%s in %s", name, file).isNotNull();
+            return new String(jar.getInputStream(jar.getEntry(name)).readAllBytes(), UTF_8);
         }
     }
 
-    private static Stream<String> entries(String label, String separator) throws IOException {
-        return Files.readAllLines(NOTICE).stream()
-                .map(String::strip)
-                .filter(line -> line.startsWith(label))
-                .flatMap(line -> Stream.of(line.substring(label.length() + 1).split(separator, -1)));
+    private static void run(String... command) throws IOException, InterruptedException {
+        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        String printed = new String(process.getInputStream().readAllBytes(), UTF_8);
+        assertThat(process.waitFor()).as(printed).isZero();
     }
 }
