@@ -41,7 +41,7 @@ has_compiler() {
   gcc -E -x c - <<<'#include <dlfcn.h>' >/dev/null 2>&1
 }
 
-# One test compares the Parquet reader and writer with pyarrow.
+# The tests of the manual's scripts call these programs.
 prepare_recipes() {
   local program
   for program in jq curl openssl; do
@@ -52,6 +52,7 @@ prepare_recipes() {
   done
 }
 
+# One test compares the Parquet reader and writer with pyarrow.
 prepare_pyarrow() {
   local environment=${XDG_CACHE_HOME:-$HOME/.cache}/sluice/pyarrow
   if [ -z "${PYARROW_PYTHON:-}" ] && [ ! -x "$environment/bin/python" ] && command -v micromamba >/dev/null 2>&1; then
@@ -60,6 +61,23 @@ prepare_pyarrow() {
   fi
   [ -n "${PYARROW_PYTHON:-}" ] || [ -x "$environment/bin/python" ] ||
     say "PyarrowTest will not run: it needs micromamba, or a Python with pyarrow named by the variable PYARROW_PYTHON"
+}
+
+# Takes a test and its conda-forge packages. Each list gets an environment named after its first package, because their versions conflict.
+prepare_python() {
+  local environment=${XDG_CACHE_HOME:-$HOME/.cache}/sluice/${2%=*}
+  if [ ! -x "$environment/bin/python" ] && command -v micromamba >/dev/null 2>&1; then
+    say "installing ${2%=*} in $environment"
+    micromamba create -q -y -p "$environment" -c conda-forge "${@:2}" >&2 || rm -rf "$environment"
+  fi
+  [ -x "$environment/bin/python" ] || say "$1 cannot run completely: it needs ${2%=*}, which micromamba installs"
+}
+
+# LakeHistoriesTest also writes tables with Spark.
+prepare_lake_spark() {
+  (quiet_maven -f bulkload/lake/src/test/writers/pom.xml dependency:build-classpath \
+    "-Dmdep.outputFile=${XDG_CACHE_HOME:-$HOME/.cache}/sluice/lake-spark-classpath.txt") ||
+    say "parts of LakeHistoriesTest will not run: Maven could not download Spark, Delta Lake and Iceberg"
 }
 
 # One test compares the Redis gateway with Valkey, and reads through it with real clients.
@@ -102,6 +120,21 @@ prepare_promtool() {
     rm -rf "$scratch"
   fi
   [ -x "$directory/usr/bin/promtool" ] || say "AlertsTest will not run: it needs promtool, on PATH or named by the variable PROMTOOL"
+}
+
+prepare_programs() {
+  prepare_machines
+  prepare_browser
+  prepare_clocks
+  prepare_peers ''
+  prepare_compiler
+  prepare_recipes
+  prepare_pyarrow
+  prepare_python LakeHistoriesTest deltalake=1.5 pyarrow
+  prepare_python LakeHistoriesTest pyiceberg=0.11 pyarrow sqlalchemy
+  prepare_python FeastTest feast=0.59 redis-py=7.4
+  prepare_promtool
+  prepare_redis
 }
 
 test_usage() {
@@ -199,21 +232,23 @@ run_quick_tests() {
 # Builds once with all checkers, and then runs the stages of the given mode on that build.
 run_checked_tests() {
   # The format check takes a minute on a fresh checkout, so it runs with the long tests.
-  local skip_format=true
+  local skip_format=true installer=''
   if [ "$1" != --short ]; then
     skip_format=false
-    prepare_machines
-    prepare_browser
-    prepare_clocks
-    prepare_peers ''
-    prepare_compiler
-    prepare_recipes
-    prepare_pyarrow
-    prepare_promtool
-    prepare_redis
+    # The other programs are downloaded during the build. These two come first, because apt runs only once at a time.
+    need_java jdk
+    need_maven
+    prepare_programs &
+    installer=$!
   fi
   [ "$1" != --soak ] || options+=(-Dsluice.effort=soak)
   MAVEN_OPTS=${MAVEN_OPTS:-$compiling_jvm} run_stage build "${parallel_modules[@]}" verify -DskipTests -Dspotless.check.skip=$skip_format
+  if [ -n "$installer" ]; then
+    wait "$installer"
+    # The installer could not extend this shell's PATH.
+    prepare_peers ''
+    prepare_lake_spark
+  fi
   [ "$1" = --long ] || run_stage 'short tests' -Pbuilt package -DexcludedGroups=long
   [ "$1" = --short ] || run_stage 'long tests' "${parallel_modules[@]}" -Pbuilt package -Dgroups=long
 }

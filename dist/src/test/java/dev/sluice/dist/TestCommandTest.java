@@ -59,7 +59,8 @@ class TestCommandTest {
         }
         Files.createFile(home.resolve("pom.xml"));
         // The launcher finds these programs, and so installs nothing.
-        for (String program : List.of("ip", "unshare", "chromium", "faketime", "promtool")) {
+        for (String program : List.of(
+                "ip", "unshare", "chromium", "faketime", "promtool", "apt-get", "micromamba", "npm", "redis-cli")) {
             script(program, "");
         }
     }
