@@ -118,6 +118,11 @@
                 </data>
                 <data>
                   <type>directory</type>
+                  <src>${project.basedir}/src/deb/completion</src>
+                  <mapper><type>perm</type><prefix>/usr/share/bash-completion/completions</prefix><filemode>644</filemode></mapper>
+                </data>
+                <data>
+                  <type>directory</type>
                   <src>${project.basedir}/src/deb/systemd</src>
                   <mapper><type>perm</type><prefix>/usr/lib/systemd/system</prefix><filemode>644</filemode></mapper>
                 </data>
