@@ -49,6 +49,11 @@ class DirectCommandsTest {
     }
 
     @Test
+    void appsAreListedAsTheCompletionScriptExpects() {
+        assertThat(run(0, "ls", "--json", "--timeout-ms", "5000")).containsPattern("(?m)^ *\"app_name\": \"orders\"");
+    }
+
+    @Test
     void appOptionAppliesToOneCommand() {
         assertThat(shell(1, "get --app orders k s; get k s")).startsWith("Not found\nERROR: no app is selected");
     }

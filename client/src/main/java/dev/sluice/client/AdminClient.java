@@ -222,13 +222,13 @@ public final class AdminClient {
         return ClientException.await(async.clusterInfo());
     }
 
-    /** Returns the function level, which controls how much the meta leader repairs and balances automatically. */
+    /** Returns the meta level, which controls how much the meta leader repairs and balances automatically. */
     public MetaFunctionLevel functionLevel() {
         return ClientException.await(async.functionLevel());
     }
 
     /**
-     * Sets the function level and returns the previous level.
+     * Sets the meta level and returns the previous level.
      *
      * @param level the new level; must not be {@code FL_INVALID}
      */

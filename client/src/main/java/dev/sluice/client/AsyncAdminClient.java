@@ -364,20 +364,20 @@ public final class AsyncAdminClient {
         return nodes.clusterInfo();
     }
 
-    /** Returns the function level, which controls how much the meta leader repairs and balances automatically. */
+    /** Returns the meta level, which controls how much the meta leader repairs and balances automatically. */
     public CompletableFuture<MetaFunctionLevel> functionLevel() {
         return nodes.controlMeta(MetaFunctionLevel.FL_INVALID);
     }
 
     /**
-     * Sets the function level and completes with the previous level.
+     * Sets the meta level and completes with the previous level.
      *
      * @param level the new level
      * @throws IllegalArgumentException if the level is {@code FL_INVALID}
      */
     public CompletableFuture<MetaFunctionLevel> setFunctionLevel(MetaFunctionLevel level) {
         if (level == MetaFunctionLevel.FL_INVALID) {
-            throw new IllegalArgumentException("expected a function level, found " + level);
+            throw new IllegalArgumentException("expected a meta level, found " + level);
         }
         return nodes.controlMeta(level);
     }

@@ -38,7 +38,7 @@ public final class AsyncOperations {
      * Moves the primary role or a replica of a partition to another node. Completes once the move has started.
      *
      * <p>Fails with {@code ERR_INVALID_PARAMETERS} if there is no such partition or its configuration does not fit the move; with {@code
-     * ERR_BUSY} if another move is in progress; with {@code ERR_STATE_FREEZED} if the function level disables repairs.
+     * ERR_BUSY} if another move is in progress; with {@code ERR_STATE_FREEZED} if the meta level disables repairs.
      *
      * @param from the primary; for {@code COPY_SECONDARY}, the secondary to remove
      * @param to a secondary for {@code MOVE_PRIMARY}; otherwise a node that is not a member

@@ -112,7 +112,7 @@ record NodeRequests(AdminCalls calls) {
 
     CompletableFuture<MetaFunctionLevel> controlMeta(MetaFunctionLevel level) {
         return calls.call(
-                        "function level",
+                        "meta level",
                         AdminRpcs.CONTROL_META,
                         new MetaControlRequest().setLevel(level),
                         MetaControlResponse::getErr,

@@ -21,7 +21,7 @@ _sluice_apps() {
     case $word in --meta=* | --tls-*=*) connection+=("$word") ;; esac
     before=$word
   done
-  "${COMP_WORDS[0]/#\~/$HOME}" ls --json --timeout-ms 1000 "${connection[@]}" 2>/dev/null </dev/null |
+  "${COMP_WORDS[0]/#\~/$HOME}" ls --json --timeout-ms 2500 "${connection[@]}" 2>/dev/null </dev/null |
     sed -n 's/^ *"app_name": "\([A-Za-z0-9_.:-]*\)".*/\1/p'
 }
 

@@ -63,7 +63,7 @@ public final class MetaOptions {
     public static final Option<String> FUNCTION_LEVEL_ON_START = Options.choice(
                     META, "meta_function_level_on_start", "stopped", "blind", "freezed", "steady", "lively")
             .defaultValue("steady")
-            .doc("Initial function level of a new cluster, which determines what the meta leader does "
+            .doc("Initial meta level of a new cluster, which determines what the meta leader does "
                     + "automatically. It applies until an operator sets another level.");
 
     public static final Option<Long> NODE_LEASE_MS = Options.milliseconds(META, "node_lease_ms")
@@ -100,7 +100,7 @@ public final class MetaOptions {
                     META, "node_live_percentage_threshold_for_update")
             .defaultValue(0)
             .range(0, 100)
-            .doc("Minimum percentage of live replica servers. Below it, the cluster behaves as at function "
+            .doc("Minimum percentage of live replica servers. Below it, the cluster behaves as at meta "
                     + "level freezed; 0 disables the check.")
             .mutable();
 
@@ -150,7 +150,7 @@ public final class MetaOptions {
     public static final Option<Integer> BALANCE_MOVES_MAX = Options.integer(META, "balance_op_count_per_round")
             .defaultValue(10)
             .range(0, 10_000)
-            .doc("Maximum number of concurrent balancer moves. The balancer runs only at function level lively.")
+            .doc("Maximum number of concurrent balancer moves. The balancer runs only at meta level lively.")
             .mutable();
 
     public static final Option<Boolean> BALANCE_ONLY_PRIMARIES = Options.bool(META, "only_move_primary")

@@ -85,7 +85,8 @@ final class FilesetImportCommand implements Callable<Integer> {
                 report.lines().forEach(out::println);
                 PartitionHash.findClientProblem(
                                 partitions == 0 ? table.partitions().size() : partitions)
-                        .ifPresent(problem -> err.println("WARNING: " + problem + "; choose another count with -p"));
+                        .ifPresent(problem ->
+                                err.println("WARNING: " + problem + "; choose another count with --partitions"));
                 err.flush();
                 out.flush();
                 return 0;

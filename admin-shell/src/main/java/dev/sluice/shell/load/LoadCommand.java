@@ -79,6 +79,7 @@ public final class LoadCommand implements Callable<Integer> {
             "--root",
             "--store-args",
             "--timeout",
+            "--watch",
             "--json",
             "--priority",
             "--force",
@@ -162,6 +163,12 @@ public final class LoadCommand implements Callable<Integer> {
             names = "--dry-run",
             description = "Build the set and run the cluster's checks, but create no app and load nothing.")
     private boolean isDryRun;
+
+    @Option(
+            names = {"-w", "--watch"},
+            description = "Has no effect: the command always waits.")
+    @SuppressWarnings("UnusedVariable")
+    private boolean watch;
 
     @Option(
             names = {"-j", "--json"},

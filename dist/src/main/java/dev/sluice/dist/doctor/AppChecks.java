@@ -28,7 +28,7 @@ final class AppChecks {
             findings.add(Finding.problem(
                     about,
                     app.getOverdue(),
-                    "check its scheduled job; 'load_history -a " + app.getAppName()
+                    "check its scheduled job; 'load_history --app " + app.getAppName()
                             + "' in the shell shows its loads"));
         }
         long quota = AppLimits.quotaBytes(app.getEnvs()).orElse(Long.MAX_VALUE);

@@ -241,7 +241,7 @@ final class ClusterChecks {
         return Finding.problem(
                 "app " + name,
                 "its restore has failed or was canceled, so it rejects all client requests",
-                "'query_bulk_load_status -a " + name
+                "'query_bulk_load_status --app " + name
                         + "' in the shell shows the cause: fix it and run restore_app again, or drop the app");
     }
 

@@ -170,7 +170,7 @@ final class MetaLossTest {
         admin.dropApp("users", 0);
         int users = create("users");
         cluster.loseMeta();
-        assertThat(recover(1, " --backup " + directory.resolve("sets"))).contains("no intact backup", "--no_backup");
+        assertThat(recover(1, " --backup " + directory.resolve("sets"))).contains("no intact backup", "--no-backup");
         assertThat(recover(0, " --backup " + backups))
                 .contains(newest + " is damaged", "used the meta backup " + damaged, "is held again")
                 .contains("app " + users + " 'users' is not in the backup");

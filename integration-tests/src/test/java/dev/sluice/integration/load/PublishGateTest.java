@@ -130,7 +130,8 @@ final class PublishGateTest {
     void heldLoadsSurviveARestartAndArePublishedTogetherOrNotAtAll() throws Exception {
         cluster.create("users", 2);
         cluster.create("orders", 1);
-        assertThat(load(0, "users", 10, "-m replace --hold -w")).contains("invisible until publish_bulk_load -a users");
+        assertThat(load(0, "users", 10, "-m replace --hold -w"))
+                .contains("invisible until publish_bulk_load --app users");
         assertThat(shell(1, "publish_bulk_load -a users,orders")).contains("app 'orders' has no held load");
         load(0, "orders", 20, "--hold -w");
 

@@ -12,7 +12,7 @@ import dev.sluice.wire.admin.MetaControlResponse;
 import dev.sluice.wire.admin.MetaFunctionLevel;
 import org.jspecify.annotations.Nullable;
 
-/** Gets and sets the cluster's function level. */
+/** Gets and sets the cluster's meta level. */
 final class ClusterCommands {
     private ClusterCommands() {}
 

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 public interface PartitionAdmin {
     ClusterView view(MetaState state);
 
-    /** The effective function level: the configured one, capped at {@code FREEZED} while too few nodes are alive. Thread-safe. */
+    /** The effective meta level: the configured one, capped at {@code FREEZED} while too few nodes are alive. Thread-safe. */
     FunctionLevel functionLevel(MetaState state);
 
     /** The moves in progress. Thread-safe. */

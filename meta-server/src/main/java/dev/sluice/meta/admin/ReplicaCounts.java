@@ -18,7 +18,7 @@ import java.util.Optional;
 
 /** Gets, sets and validates an app's replica count. */
 final class ReplicaCounts {
-    static final String FREEZED = "the meta function level is freezed or below";
+    static final String FREEZED = "the meta level is freezed or below";
     static final String NODES_AWAITED = "the meta leader is new, and replica servers are still registering: try again";
 
     private final LiveNodes nodes;

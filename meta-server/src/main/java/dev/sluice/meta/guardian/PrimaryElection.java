@@ -113,7 +113,8 @@ public final class PrimaryElection {
         Optional<HostPort> best = ReplicaRanking.mostCompleteAlive(gpid, view);
         return best.or(() -> view.liveNodes().stream().findFirst())
                 .map(node -> (best.isPresent() ? ", or accept the risk" : ", or restart the partition empty")
-                        + " with 'propose -g " + gpid + " -p ASSIGN_PRIMARY -t " + node + " -n " + node
+                        + " with 'propose --gpid " + gpid + " --type ASSIGN_PRIMARY --target " + node + " --node "
+                        + node
                         + (best.isPresent() ? "'" : " --force'"))
                 .orElse("");
     }

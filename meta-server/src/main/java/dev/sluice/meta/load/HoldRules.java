@@ -161,7 +161,7 @@ final class HoldRules {
 
     private static String describeHeld(MetaState state, AppLoad load) {
         Hold hold = load.holdOrNew();
-        return "held: the rows are staged, and invisible until publish_bulk_load -a " + names(state, List.of(load))
+        return "held: the rows are staged, and invisible until publish_bulk_load --app " + names(state, List.of(load))
                 + " --load-id " + load.loadId()
                 + (hold.approval().isEmpty()
                         ? ""

@@ -18,7 +18,7 @@ import java.util.function.Supplier;
  * @param livePercentMin the cluster freezes if a smaller percentage of nodes is not dead; 0 disables the freeze
  */
 public record MassFailureFreeze(Supplier<Map<HostPort, NodeLiveness>> standings, IntSupplier livePercentMin) {
-    /** The function level set by the operator, capped at {@code FREEZED} while too few nodes are alive. */
+    /** The meta level set by the operator, capped at {@code FREEZED} while too few nodes are alive. */
     public FunctionLevel level(MetaState state) {
         FunctionLevel set = state.functionLevel();
         return set.compareTo(FunctionLevel.FREEZED) > 0 && isOn() ? FunctionLevel.FREEZED : set;

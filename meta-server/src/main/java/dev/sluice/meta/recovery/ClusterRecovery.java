@@ -90,7 +90,7 @@ public final class ClusterRecovery {
                         + (failure instanceof TimeoutException
                                 ? "no answer within " + READ_SECONDS_MAX + " s"
                                 : failure.getMessage())
-                        + "\nnothing has changed: name another place with --backup, or recover with --no_backup");
+                        + "\nnothing has changed: name another place with --backup, or recover with --no-backup");
     }
 
     /** Queues all commands in one turn of the event loop, so that nothing is decided between them. */

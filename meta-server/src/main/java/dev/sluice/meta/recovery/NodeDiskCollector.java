@@ -39,7 +39,7 @@ public final class NodeDiskCollector implements ReportListener {
 
     private record DiskReport(NodeDisk disk, long atMs) {}
 
-    /** Creates an empty survey. The rebuilt cluster starts at the given function level. */
+    /** Creates an empty survey. The rebuilt cluster starts at the given meta level. */
     public NodeDiskCollector(EventLoop loop, FunctionLevel level) {
         this.loop = loop;
         this.level = level;

@@ -26,7 +26,7 @@ class PrimaryElectionTest {
         assertThat(state.findNode(n(1))).isPresent();
         assertThat(describe(new Clusters().live(1).log(1, 2, 1, 100)))
                 .contains("start n2:34801 or n3:34801")
-                .contains("'propose -g 1.0 -p ASSIGN_PRIMARY -t n1:34801 -n n1:34801'");
+                .contains("'propose --gpid 1.0 --type ASSIGN_PRIMARY --target n1:34801 --node n1:34801'");
     }
 
     @Test

@@ -262,7 +262,7 @@ public final class OperationCommands {
                 return "wait for a node that has a replica";
             }
             if (!assign) {
-                return "propose -p ASSIGN_PRIMARY";
+                return "propose --type ASSIGN_PRIMARY";
             }
             Gpid gpid = Wire.gpid(partition.getConfig().getPid());
             session.admin().operations().propose(gpid, ConfigType.CT_ASSIGN_PRIMARY, best, best, false);

@@ -100,8 +100,8 @@ public final class ReplicaServerCommands {
                 "A learner reports 0. Servers without a replica of the partition are omitted.",
                 "",
                 "Examples:",
-                "  query_replica_decree -g 1.0",
-                "  query_replica_decree -g 1.0 --node 10.0.0.1:34801"
+                "  query_replica_decree --gpid 1.0",
+                "  query_replica_decree --gpid 1.0 --node 10.0.0.1:34801"
             })
     private static final class QueryReplicaDecree extends SessionCommand {
         @Mixin

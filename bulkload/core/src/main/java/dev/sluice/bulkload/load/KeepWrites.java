@@ -31,7 +31,7 @@ public final class KeepWrites {
     public static String describeSuperseded(long target) {
         return "generation " + target
                 + " lacks writes that a later replace has superseded: roll back one generation at a"
-                + " time with --keep-writes and -g, or roll back with --hide-writes";
+                + " time with --keep-writes and --generation, or roll back with --hide-writes";
     }
 
     /** Why a rollback cannot keep writes although the history reaches back far enough. */
