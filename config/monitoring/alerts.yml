@@ -216,6 +216,13 @@ groups:
           summary: "{{ $value | humanizePercentage }} of the commands of the Redis gateway {{ $labels.instance }} fail"
           description: "The error replies name the cause, such as an unavailable partition, a missing app or a missing permission. Repeat a read with redis-cli to see it."
 
+      - alert: SluiceClientCertificateExpires
+        expr: min without (instance) (tls_client_certificate_expiry_seconds) < 14 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "The TLS certificate of the user {{ $labels.user }} expires in {{ $value | humanizeDuration }}"
+          description: "Servers then close its connections. Renew the certificate, and restart the clients that are still connected with the old one."
+
       - alert: SluiceCertificateExpires
         expr: tls_certificate_expiry_seconds < 14 * 86400
         labels: {severity: critical}

@@ -127,7 +127,7 @@ class MonitoringFilesTest {
             }
             // This cluster has no certificate and no sick disk, so these metrics have no series. AlertsTest covers
             // them.
-            meters.addAll(List.of(TlsMetrics.EXPIRY, "sick_storage"));
+            meters.addAll(List.of(TlsMetrics.EXPIRY, TlsMetrics.CLIENT_EXPIRY, "sick_storage"));
         }
         return meters;
     }

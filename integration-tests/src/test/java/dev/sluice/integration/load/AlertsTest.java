@@ -5,11 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.sluice.client.ClientOptions;
 import dev.sluice.client.ScheduleChange;
+import dev.sluice.client.SluiceClient;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.rpc.server.RpcMeter;
 import dev.sluice.common.security.AppLimits;
+import dev.sluice.common.security.TlsSettings;
 import dev.sluice.integration.redis.RespClient;
 import dev.sluice.integration.redis.TestGateway;
 import dev.sluice.meta.state.DataAge;
@@ -303,7 +306,8 @@ class AlertsTest {
 
         cluster.onebox().stopReplicaServer(2);
         Files.delete(disk);
-        Path certificate = writeCertificate(13);
+        Path certificate = directory.resolve("node.pem");
+        writeCertificate(13);
         cluster.onebox()
                 .change(Map.of(
                         "security.tls", "accepted",
@@ -312,12 +316,33 @@ class AlertsTest {
                         "security.tls_key", certificate.toString()));
         cluster.onebox().startReplicaServer(2);
         expectWhen("replaced disk, old certificate", AlertsTest::isSettled, "SluiceCertificateExpires");
-        writeCertificate(15);
+        X509Bundle authority = writeCertificate(15);
         expectWhen(
                 "renewed certificate", now -> isSettled(now) && now.sum("tls_certificate_expiry_seconds") > 14 * DAY);
+        connectWithCertificate(authority, 13);
+        expectWhen("old client certificate", AlertsTest::isSettled, "SluiceClientCertificateExpires");
+        connectWithCertificate(authority, 15);
+        expectWhen(
+                "renewed client certificate",
+                now -> isSettled(now) && now.sum("tls_client_certificate_expiry_seconds") > 14 * DAY);
     }
 
-    private Path writeCertificate(int days) throws Exception {
+    private void connectWithCertificate(X509Bundle authority, int days) throws Exception {
+        X509Bundle issued = new CertificateBuilder()
+                .ecp256()
+                .subject("CN=nightly")
+                .notAfter(Instant.now().plus(Duration.ofDays(days)))
+                .buildIssuedBy(authority);
+        Path file = Files.writeString(
+                directory.resolve("nightly.pem"), issued.getCertificatePEM() + issued.getPrivateKeyPEM());
+        TlsSettings tls = TlsSettings.trusting(directory.resolve("node.pem")).as(file, file);
+        try (SluiceClient client =
+                SluiceClient.connect(List.of(cluster.metaServer()), ClientOptions.DEFAULTS.withTls(tls))) {
+            client.admin().remoteCommand(cluster.servers().get(2), "server-info", List.of());
+        }
+    }
+
+    private X509Bundle writeCertificate(int days) throws Exception {
         X509Bundle bundle = new CertificateBuilder()
                 .ecp256()
                 .subject("CN=node")
@@ -325,7 +350,8 @@ class AlertsTest {
                 .notAfter(Instant.now().plus(Duration.ofDays(days)))
                 .setIsCertificateAuthority(true)
                 .buildSelfSigned();
-        return Files.writeString(directory.resolve("node.pem"), bundle.getCertificatePEM() + bundle.getPrivateKeyPEM());
+        Files.writeString(directory.resolve("node.pem"), bundle.getCertificatePEM() + bundle.getPrivateKeyPEM());
+        return bundle;
     }
 
     /** These faults are not repaired, so they come last. */
