@@ -266,7 +266,21 @@ class JournalEntryTest {
                             9980,
                             List.of(new GenerationSizes.Made(
                                     9980, new SetSize(5L, 600, null, TableSize.counted(3, List.of("city")))))),
-                    AppCheckpoints.none(1001)));
+                    AppCheckpoints.none(1001)),
+            new LoadRecord.LoadStarted(
+                    new LoadPlan(
+                            9995,
+                            1001,
+                            new LoadSource("local", "r", "c", "users"),
+                            2,
+                            0,
+                            "full",
+                            2,
+                            0,
+                            9995,
+                            null,
+                            null),
+                    new LoadOrigin("alice", 9961, 9000, false, null, "Delta version 7")));
 
     @Test
     void everyRecordIsReadBackAsItWasWritten() {
@@ -309,7 +323,7 @@ class JournalEntryTest {
         Set<String> ofTheSixth =
                 Set.of("CheckpointPaused", "ScheduleSet", "CheckpointsMarkedForDeletion", "CheckpointsDeleted");
         for (MetaRecord record : ONE_OF_EACH) {
-            if (record.toString().matches(".*(repairedBy=9980|TableSize).*")) {
+            if (record.toString().matches(".*(repairedBy=9980|TableSize|Delta version).*")) {
                 assertThat(new JournalEntry(1, 1, List.of(record)).format()).isEqualTo(9);
                 continue;
             }

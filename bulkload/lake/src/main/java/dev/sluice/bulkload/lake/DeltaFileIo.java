@@ -70,6 +70,10 @@ record DeltaFileIo(TableFiles files) implements FileIO {
 
             @Override
             public SeekableInputStream newStream() throws IOException {
+                if (path.endsWith(".json") && length() == 0) {
+                    throw new IOException(
+                            path + " is empty: restore this commit, or choose an earlier version with --snapshot");
+                }
                 return new Content(files.open(resolve(path)));
             }
         };

@@ -2,6 +2,7 @@ package dev.sluice.bulkload.lake;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.bulkload.input.lake.LakeFile;
 import dev.sluice.bulkload.input.lake.LakeFormats;
 import dev.sluice.bulkload.input.lake.LakeRequest;
@@ -22,15 +23,20 @@ import io.delta.kernel.internal.actions.DeletionVectorDescriptor;
 import io.delta.kernel.internal.deletionvectors.DeletionVectorUtils;
 import io.delta.kernel.utils.CloseableIterator;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Lists one snapshot of a Delta table with Delta Kernel. */
 final class DeltaTable {
@@ -50,6 +56,8 @@ final class DeltaTable {
 
     private static final String COMMIT_COORDINATOR = "delta.coordinatedCommits.commitCoordinator-preview";
 
+    private static final Logger LOG = LoggerFactory.getLogger(DeltaTable.class);
+
     private final TableFiles files;
     private final Engine engine;
     private final Map<String, LakeFile> listed = new TreeMap<>();
@@ -64,7 +72,13 @@ final class DeltaTable {
     }
 
     LakeSnapshot snapshot(LakeRequest request) throws IOException {
+        long lost = request.snapshot().isEmpty() ? hintedVersionWithoutCommit() : -1;
         Snapshot snapshot = load(request.snapshot());
+        if (snapshot.getVersion() < lost) {
+            throw new IOException(
+                    "has a log that ends at version " + snapshot.getVersion() + ", but _last_checkpoint names version "
+                            + lost + ": copy the whole log, or choose a version with --snapshot");
+        }
         requireSupported(snapshot);
         TableSchema schema = DeltaSchema.of(snapshot);
         DeltaPartitions partitions =
@@ -88,6 +102,20 @@ final class DeltaTable {
                 snapshot.getMetadata().getSchemaString());
         return new LakeSnapshot(
                 label, identity, schema, List.copyOf(listed.values()), partitions.warnings(), files::releaseDownloads);
+    }
+
+    /** Returns -1 if there is none. This precedes the listing, after which a store shows no newer commit. */
+    private long hintedVersionWithoutCommit() throws IOException {
+        Path hint = files.resolve(DeltaFileIo.ROOT + "/_delta_log/_last_checkpoint");
+        try (InputStream in = files.open(hint)) {
+            long version = new ObjectMapper().readTree(in).path("version").asLong(-1);
+            return Files.notExists(hint.resolveSibling(String.format(Locale.ROOT, "%020d.json", version)))
+                    ? version
+                    : -1;
+        } catch (IOException e) {
+            LOG.debug("ignoring {}, which is optional and not written atomically", hint, e);
+            return -1;
+        }
     }
 
     private Snapshot load(Optional<String> version) throws IOException {
@@ -132,14 +160,11 @@ final class DeltaTable {
         if (!partitions.accepts(values)) {
             return;
         }
-        String path = new AddFile(scanned.getStruct(InternalScanFileUtils.ADD_FILE_ORDINAL)).getPath();
+        AddFile added = new AddFile(scanned.getStruct(InternalScanFileUtils.ADD_FILE_ORDINAL));
+        String path = added.getPath();
+        Path file = files.expect(location(URI.create(path)), added.getSize());
         DeletionVectorDescriptor vector = InternalScanFileUtils.getDeletionVectorDescriptorFromRow(scanned);
-        if (listed.put(
-                        path,
-                        new LakeFile(
-                                files.expect(location(URI.create(path))),
-                                values,
-                                vector == null ? null : deletes(vector, files, engine)))
+        if (listed.put(path, new LakeFile(file, values, vector == null ? null : deletes(vector, files, engine)))
                 != null) {
             throw new IOException("is corrupt: its log has " + path + " twice, with different deletion vectors");
         }
@@ -150,7 +175,7 @@ final class DeltaTable {
     private static LakeFile.Deletes deletes(DeletionVectorDescriptor vector, TableFiles files, Engine engine)
             throws IOException {
         Path stored = vector.isOnDisk() && vector.getCardinality() > 0
-                ? files.expect(vector.getAbsolutePath(DeltaFileIo.ROOT))
+                ? files.expect(vector.getAbsolutePath(DeltaFileIo.ROOT), 0)
                 : files.table();
         return temporary -> Failures.explained(
                 stored, () -> DeletionVectorUtils.loadNewDvAndBitmap(engine, DeltaFileIo.ROOT, vector)._2)::contains;

@@ -135,7 +135,8 @@ final class IcebergTable {
         if (file.keyMetadata() != null && file.keyMetadata().hasRemaining()) {
             throw Failures.unsupported("has encrypted files" + example);
         }
-        return files.expect(file.location());
+        // Tools that move a table rewrite its delete files without updating their sizes.
+        return files.expect(file.location(), file.content() == FileContent.DATA ? file.fileSizeInBytes() : 0);
     }
 
     private static Map<Integer, @Nullable Object> partitionValues(FileScanTask task) {

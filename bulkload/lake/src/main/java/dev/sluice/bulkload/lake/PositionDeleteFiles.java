@@ -19,6 +19,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 import org.roaringbitmap.RoaringBitmap;
@@ -66,8 +67,11 @@ final class PositionDeleteFiles implements Closeable {
     }
 
     private LongPredicate load(Target target, Path temporary) throws IOException {
-        for (int number : target.sources) {
-            Source source = sources.get(number);
+        // Data files that share their delete files start at different ones, so that these are read in parallel.
+        int[] order = target.sources.toArray();
+        int first = ThreadLocalRandom.current().nextInt(order.length);
+        for (int i = 0; i < order.length; i++) {
+            Source source = sources.get(order[(first + i) % order.length]);
             Failures.explained(source.path, () -> {
                 source.spillOnce(temporary);
                 return source;

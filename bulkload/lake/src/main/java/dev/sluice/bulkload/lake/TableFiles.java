@@ -11,7 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -33,7 +33,7 @@ final class TableFiles {
     private final Map<String, Path> roots = new HashMap<>();
 
     private final Set<Path> downloaded = new HashSet<>();
-    private final Set<Path> expected = new LinkedHashSet<>();
+    private final Map<Path, Long> expected = new LinkedHashMap<>();
     private Path home;
     private @Nullable String formerHome;
 
@@ -85,17 +85,21 @@ final class TableFiles {
         return root.resolve(uri.group(3));
     }
 
-    /** Resolves a file that the build will need, and starts to check that it exists. */
-    synchronized Path expect(String location) throws IOException {
+    /** Resolves a file that the build will need, and starts to check that it exists, with this size unless that is 0. */
+    synchronized Path expect(String location, long bytes) throws IOException {
         Path file = resolve(location);
-        expected.add(file);
+        expected.put(file, bytes);
         StoreFileSystem.willLookUp(file);
         return file;
     }
 
     synchronized void requireExpected() throws IOException {
-        for (Path file : expected) {
-            var unused = Files.size(file);
+        for (Map.Entry<Path, Long> file : expected.entrySet()) {
+            long bytes = Files.size(file.getKey());
+            if (file.getValue() > 0 && bytes != file.getValue()) {
+                throw new IOException("needs " + file.getKey() + " with " + file.getValue() + " bytes, but it has "
+                        + bytes + ": restore the file, which was overwritten or copied in part");
+            }
         }
         expected.clear();
     }

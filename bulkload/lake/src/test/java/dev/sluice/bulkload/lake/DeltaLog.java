@@ -37,7 +37,7 @@ final class DeltaLog {
 
     static String add(String path, String partitionValues) {
         return "{'add':{'path':'" + path + "','partitionValues':{" + partitionValues
-                + "},'size':1,'modificationTime':1,'dataChange':true}}";
+                + "},'size':0,'modificationTime':1,'dataChange':true}}";
     }
 
     void commit(String... actions) throws IOException {

@@ -18,6 +18,7 @@ import dev.sluice.bulkload.input.lake.LakeSnapshot;
 import dev.sluice.bulkload.input.remote.StoreFileSystem;
 import dev.sluice.bulkload.store.testing.InMemoryBlockStore;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -153,6 +154,18 @@ final class DeltaTableTest {
         assertThatThrownBy(() -> Tables.open(table, CURRENT)).hasMessageContaining(table + "/a, which does not exist");
         file("a", 1);
         assertThatThrownBy(() -> Tables.read(table, CURRENT)).hasMessageContaining("stores column id as INT32");
+    }
+
+    @Test
+    void refusesAnIncompleteLog() throws IOException {
+        log.commit(protocol(""), metadata("none", "", ID));
+        Path hint = Files.writeString(table.resolve("_delta_log/_last_checkpoint"), "{\"version\":10}");
+        assertThatThrownBy(() -> Tables.open(table, CURRENT)).hasMessageContaining("ends at version 0");
+
+        Files.writeString(hint, "{");
+        assertThat(Tables.read(table, CURRENT)).isEmpty();
+        log.commit();
+        assertThatThrownBy(() -> Tables.open(table, CURRENT)).hasMessageContaining("1.json is empty");
     }
 
     @Test

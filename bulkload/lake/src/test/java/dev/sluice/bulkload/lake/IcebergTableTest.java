@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -158,6 +159,27 @@ final class IcebergTableTest {
     }
 
     @Test
+    void refusesEveryTruncatedFile() throws IOException {
+        Path data = ids("a.parquet", 2);
+        append(data);
+        delete("deletes", List.of(data), List.of(0));
+        List<String> locations =
+                new ArrayList<>(List.of(data.toString(), table.currentSnapshot().manifestListLocation()));
+        table.currentSnapshot().allManifests(table.io()).forEach(manifest -> locations.add(manifest.path()));
+
+        for (String location : locations) {
+            Path file = Path.of(location.replace("file:", ""));
+            byte[] bytes = Files.readAllBytes(file);
+            for (int length : new int[] {0, 100, bytes.length - 40, bytes.length - 1}) {
+                Files.write(file, Arrays.copyOf(bytes, length));
+                assertThatThrownBy(() -> Tables.open(directory, CURRENT))
+                        .hasMessageContainingAll(file.toString(), "restore");
+            }
+            Files.write(file, bytes);
+        }
+    }
+
+    @Test
     void refusesByName() throws IOException {
         Path file =
                 Tables.parquet(directory.resolve("a.parquet"), "required int32 id;", 1, (row, i) -> row.add("id", i));
@@ -187,7 +209,7 @@ final class IcebergTableTest {
     private DataFiles.Builder described(Path file) {
         return DataFiles.builder(table.spec())
                 .withPath(file.toString())
-                .withFileSizeInBytes(1)
+                .withFileSizeInBytes(file.toFile().length())
                 .withRecordCount(1);
     }
 
