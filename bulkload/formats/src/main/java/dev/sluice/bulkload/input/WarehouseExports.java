@@ -58,7 +58,7 @@ final class WarehouseExports {
     void onNamed(Path file) {
         Path directory = absolute(file).getParent();
         if (!StoreFileSystem.isRemote(file)
-                && REDSHIFT_PART.matcher(file.getFileName().toString()).matches()
+                && isRedshiftPart(file)
                 && directory != null
                 && Files.isReadable(directory)) {
             onWildcard(directory);
@@ -67,7 +67,9 @@ final class WarehouseExports {
 
     /** Throws if an export lacks a file, or is mixed with the files of another. */
     void requireComplete(List<Path> dataFiles, InputFindings findings) throws IOException {
-        if (skipped.isEmpty() && partlyRead.isEmpty()) {
+        if (skipped.isEmpty()
+                && partlyRead.isEmpty()
+                && dataFiles.stream().noneMatch(WarehouseExports::isRedshiftPart)) {
             return;
         }
         Set<Path> data = dataFiles.stream()
@@ -93,6 +95,18 @@ final class WarehouseExports {
                 }
             }
         }
+        unlisted.stream()
+                .filter(WarehouseExports::isRedshiftPart)
+                .findFirst()
+                .ifPresent(
+                        part -> findings.warn(
+                                "manifest",
+                                ControlCharacters.escape(part)
+                                        + ": the input has no Redshift manifest for this file, so the export may be unfinished: UNLOAD with MANIFEST, and pass the directory"));
+        warnOfSeveralExports(manifests, findings);
+    }
+
+    private void warnOfSeveralExports(List<ExportManifest> manifests, InputFindings findings) {
         Map<Path, Path> firstOfDirectory = new HashMap<>();
         for (Path export : Stream.concat(
                         manifests.stream().map(ExportManifest::file),
@@ -119,7 +133,7 @@ final class WarehouseExports {
                 Path file = directory.resolve(name);
                 if (ExportManifest.hasName(file)
                         && !skipped.contains(file)
-                        && listsAny(new ExportManifest(file), data)) {
+                        && concerns(new ExportManifest(file), data)) {
                     manifests.add(new ExportManifest(file));
                 }
             }
@@ -127,8 +141,11 @@ final class WarehouseExports {
         return manifests;
     }
 
-    private boolean listsAny(ExportManifest manifest, Set<Path> data) throws IOException {
+    private boolean concerns(ExportManifest manifest, Set<Path> data) throws IOException {
         if (data.stream().anyMatch(manifest::covers) && ExportManifest.isManifest(manifest.file())) {
+            if (data.stream().filter(manifest::covers).anyMatch(WarehouseExports::isRedshiftPart)) {
+                return true;
+            }
             for (ExportManifest.Entry entry : manifest.entries()) {
                 if (data.contains(find(manifest, entry))) {
                     return true;
@@ -140,9 +157,19 @@ final class WarehouseExports {
 
     private Set<Path> requireFiles(ExportManifest manifest) throws IOException {
         Set<Path> files = new LinkedHashSet<>();
-        for (ExportManifest.Entry entry : manifest.entries()) {
+        List<ExportManifest.Entry> entries = manifest.entries();
+        // All files were copied alike, so a leftover higher up does not stand in for the file of a partition.
+        int depthAdded = Integer.MIN_VALUE;
+        for (ExportManifest.Entry entry : entries) {
             Path file = find(manifest, entry);
-            if (file == null || !files.add(file)) {
+            if (file != null) {
+                depthAdded = Math.max(
+                        depthAdded, file.getNameCount() - entry.elements().size());
+            }
+        }
+        for (ExportManifest.Entry entry : entries) {
+            Path file = find(manifest, entry);
+            if (file == null || file.getNameCount() < entry.elements().size() + depthAdded || !files.add(file)) {
                 throw incomplete(manifest, entry, ", which is missing");
             }
             if (entry.bytes() >= 0 && entry.bytes() != Files.size(file)) {
@@ -187,6 +214,10 @@ final class WarehouseExports {
             listings.put(directory, names);
         }
         return names;
+    }
+
+    private static boolean isRedshiftPart(Path file) {
+        return REDSHIFT_PART.matcher(file.getFileName().toString()).matches();
     }
 
     private static Path absolute(Path path) {

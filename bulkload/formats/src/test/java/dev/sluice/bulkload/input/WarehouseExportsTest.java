@@ -59,6 +59,7 @@ class WarehouseExportsTest {
         write("day=2/0000_part_00", "hash_key|value\n");
         assertThatThrownBy(() -> read(directory)).hasMessageContaining("with 19 bytes, but the file has 15");
         Files.delete(second);
+        write("0000_part_00", ROWS);
         assertThatThrownBy(() -> read(directory)).hasMessageContaining("day=2/0000_part_00, which is missing");
     }
 
@@ -77,6 +78,18 @@ class WarehouseExportsTest {
         write("out/manifest", "{'entries': [{'url': 's3://b/../a.csv'}]}");
 
         assertThatThrownBy(() -> read(directory)).hasMessageContaining("which is missing");
+    }
+
+    @Test
+    void partsWithoutAManifestGetAWarningAndLeftoversAreRefused() throws IOException {
+        Path first = write("0000_part_00", ROWS);
+        Path second = write("0001_part_00", ROWS);
+        try (RowSource rows = Inputs.open(directory, Columns.DEFAULTS)) {
+            assertThat(rows.warnings(0)).singleElement().asString().contains("may be unfinished");
+        }
+
+        write("manifest", "{'entries': []}");
+        assertThatThrownBy(() -> read(first, second)).hasMessageContaining("is not listed");
     }
 
     @Test
