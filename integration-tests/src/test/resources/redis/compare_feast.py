@@ -1,0 +1,100 @@
+"""Materializes a Feast repository into Valkey, loads it into Sluice, and compares what Feast reads from both.
+
+Arguments: the export script, Valkey's port, the gateway's port, the number of users, and the load command.
+"""
+
+import random
+import runpy
+import subprocess
+import sys
+import time
+from datetime import datetime, timedelta, timezone
+from pathlib import Path
+
+import pandas
+import redis
+from feast import Entity, FeatureStore, FeatureView, Field, FileSource, ValueType, types
+
+script, valkey, gateway, users, *load = sys.argv[1:]
+users = int(users)
+random.seed(0)
+START = datetime(2024, 1, 1, tzinfo=timezone.utc)
+END = START + timedelta(days=9)
+KINDS = {
+    "orders": (types.Int64, lambda: random.randrange(40)),
+    "basket": (types.Float64, lambda: random.randrange(100_000) / 100),
+    "segment": (types.String, lambda: random.choice(["new", "", "größe"])),
+    "opened": (types.Bool, lambda: random.random() < 0.1),
+    "embedding": (types.Array(types.Float32), lambda: [random.random(), 0.5]),
+}
+
+
+def view(name, entities, keys):
+    """Some keys have several events, and some events are after the end."""
+    rows = [
+        {
+            **key,
+            "at": START + timedelta(days=10 * random.random()),
+            **{kind: make() if random.random() < 0.9 else None for kind, (_, make) in KINDS.items()},
+        }
+        for key in keys + keys[::5]
+    ]
+    pandas.DataFrame(rows).astype({"orders": "Int64"}).to_parquet(f"{name}.parquet")
+    return FeatureView(
+        name=name,
+        entities=entities,
+        schema=[Field(name=kind, dtype=dtype) for kind, (dtype, _) in KINDS.items()],
+        source=FileSource(path=str(Path(f"{name}.parquet").resolve()), timestamp_field="at"),
+    )
+
+
+def open_store(port):
+    Path("feature_store.yaml").write_text(f"""
+project: shop
+provider: local
+registry: registry-{port}.db
+entity_key_serialization_version: 3
+online_store: {{type: redis, connection_string: "127.0.0.1:{port}", full_scan_for_deletion: false}}
+""")
+    store = FeatureStore(".")
+    store.apply([user, region, *views])
+    return store
+
+
+def timed(name, work):
+    started = time.monotonic()
+    work()
+    print(f"{name}: {time.monotonic() - started:.1f} s")
+
+
+def read(store):
+    features = [f"{each.name}:{kind}" for each in views for kind in KINDS]
+    rows = [{"user": id, "region": "e:u"} for id in range(-5, min(users, 2000) + 5)]
+    return store.get_online_features(features, rows, full_feature_names=True)
+
+
+user = Entity(name="user", value_type=ValueType.INT64)
+region = Entity(name="region", value_type=ValueType.STRING)
+views = [
+    view("daily", [user], [{"user": id} for id in range(users)]),
+    view("weekly", [user], [{"user": id} for id in range(0, users, 2)]),
+    view("regional", [user, region], [{"user": id, "region": "e:u"} for id in range(0, users, 3)]),
+]
+
+theirs = open_store(valkey)
+timed("feast materialize", lambda: theirs.materialize(START, END))
+expected = read(theirs)
+
+ours = open_store(gateway)
+# Importing Feast again would take longer than the rest of the test. The script replaces only the method that writes.
+sys.argv = [script, START.isoformat(), END.isoformat(), "features.parquet"]
+timed("export", lambda: runpy.run_path(script))
+timed("sluice load", lambda: subprocess.run([*load, "features.parquet"], check=True))
+
+assert read(ours).proto == expected.proto, "values, statuses or event times differ"
+for name, values in expected.to_dict().items():
+    assert sum(value is not None for value in values) > len(values) / 5, f"{name} has too few values"
+first, second = (redis.Redis("127.0.0.1", int(port)) for port in (valkey, gateway))
+for key in first.keys()[:500]:
+    assert first.hgetall(key) == second.hgetall(key), key
+print("the features are equal")
