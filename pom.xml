@@ -382,5 +382,10 @@
       <activation><file><exists>${basedir}/target/quick/selected</exists></file></activation>
       <properties><quick.unselected>false</quick.unselected></properties>
     </profile>
+    <profile>
+      <!-- `bin/sluice benchmark visible` builds its HBase peer on demand, because HBase has many dependencies. -->
+      <id>hbase</id>
+      <modules><module>benchmarks/hbase</module></modules>
+    </profile>
   </profiles>
 </project>

@@ -250,7 +250,18 @@ pack() {
   rm -rf "${top%/*}"
 }
 
+# The HBase peer of `benchmark visible` is outside the default build.
+build_hbase_peer() {
+  local word
+  for word in "$@"; do
+    if [ "${word#--peer=}" -ef "$home/benchmarks/hbase" ] && stale benchmarks/hbase; then
+      build_with_plugins benchmarks/hbase,benchmarks -Phbase
+    fi
+  done
+}
+
 run_benchmark() {
+  build_hbase_peer "$@"
   build benchmarks
   # A peer runs on the same JDK.
   export JAVA_HOME=${java%/bin/java}

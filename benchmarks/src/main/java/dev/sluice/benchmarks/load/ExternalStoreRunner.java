@@ -45,9 +45,7 @@ record ExternalStoreRunner(Path directory, Path scratch, StopSignal stop) {
                 "--mib=" + Math.max(1, input.bytes() >> 20),
                 "--tsv=" + input.file(),
                 "--out=" + report,
-                "--sync-on-close=" + (mode == Mode.SYNCED),
-                "--quiet=1",
-                "--after=1"));
+                "--sync-on-close=" + (mode == Mode.SYNCED)));
         return round(Files.readString(report));
     }
 

@@ -23,7 +23,7 @@ import java.util.function.LongConsumer;
  * A lower bound for load time: copies the files once per replica, concurrently, with an fsync per file. Data goes through a buffer so that
  * the file system cannot use reflinks.
  */
-final class FileCopyBaseline {
+public final class FileCopyBaseline {
     private static final int BUFFER_BYTES = 1 << 20;
     private static final long END_SECONDS_MAX = 30;
 
@@ -31,7 +31,7 @@ final class FileCopyBaseline {
     private final int copies;
     private final StopSignal stop;
 
-    FileCopyBaseline(List<Path> files, int copies, StopSignal stop) {
+    public FileCopyBaseline(List<Path> files, int copies, StopSignal stop) {
         this.files = files;
         this.copies = copies;
         this.stop = stop;
@@ -42,7 +42,7 @@ final class FileCopyBaseline {
      *
      * @param onCopied receives the byte counts, from several threads
      */
-    long run(Path directory, LongConsumer onCopied) throws IOException, StoppedException {
+    public long run(Path directory, LongConsumer onCopied) throws IOException, StoppedException {
         ExecutorService threads = Executors.newFixedThreadPool(copies);
         try {
             List<Future<Void>> running = new ArrayList<>();

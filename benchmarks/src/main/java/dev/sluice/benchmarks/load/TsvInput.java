@@ -25,7 +25,7 @@ import java.util.SplittableRandom;
  *
  * @param lineBytes the length of a line including its terminator
  */
-record TsvInput(Path file, long rows, int lineBytes) {
+public record TsvInput(Path file, long rows, int lineBytes) {
     private static final int VALUE_BYTES = 1000;
     private static final int BUFFER_BYTES = 1 << 20;
     private static final byte[] LETTERS =
@@ -36,7 +36,7 @@ record TsvInput(Path file, long rows, int lineBytes) {
     record Row(String hashKey, String sortKey, String value) {}
 
     /** Writes and fsyncs a file of {@code bytes}, rounded up to a full row. The content depends only on the size. */
-    static TsvInput write(Path file, long bytes, StopSignal stop) throws IOException, StoppedException {
+    public static TsvInput write(Path file, long bytes, StopSignal stop) throws IOException, StoppedException {
         byte[] value = new byte[VALUE_BYTES + 1];
         value[VALUE_BYTES] = '\n';
         try (FileOutputStream target = new FileOutputStream(file.toFile());
@@ -64,7 +64,7 @@ record TsvInput(Path file, long rows, int lineBytes) {
     }
 
     /** Opens an existing file, deriving the row count from the length of its first line. */
-    static TsvInput of(Path file) throws IOException {
+    public static TsvInput of(Path file) throws IOException {
         ByteArrayOutputStream first = new ByteArrayOutputStream();
         try (InputStream in = Files.newInputStream(file)) {
             byte[] beginning = in.readNBytes(BUFFER_BYTES);
@@ -83,7 +83,7 @@ record TsvInput(Path file, long rows, int lineBytes) {
         return new TsvInput(file, bytes / lineBytes, lineBytes);
     }
 
-    long bytes() {
+    public long bytes() {
         return rows * lineBytes;
     }
 

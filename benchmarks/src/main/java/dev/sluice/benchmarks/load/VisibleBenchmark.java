@@ -84,7 +84,7 @@ public final class VisibleBenchmark implements Callable<Integer> {
             names = "--peer",
             paramLabel = "DIR",
             description =
-                    "Directory with a script run.sh that measures another store on the same rows, in every round.")
+                    "Directory with a script run.sh that measures another store on the same rows, in every round, such as benchmarks/hbase.")
     private @Nullable Path peerDirectory;
 
     @Option(
