@@ -32,7 +32,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} partitions have had too few replicas for 30 minutes"
-          description: "Restart dead replica servers or add a server; 'remote_command -t meta-server meta.replica-errors' shows why replicas fail."
+          description: "Restart dead replica servers or add a server; 'remote_command --node-type meta-server meta.replica-errors' shows why replicas fail."
 
       - alert: SluicePartitionsMisplaced
         expr: misplaced_partitions > 0 and meta_is_leader == 1
@@ -104,7 +104,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A load has failed"
-          description: "'query_bulk_load_status -a APP' or the web page shows the cause. The app's rows are unchanged."
+          description: "'query_bulk_load_status --app APP' or the web page shows the cause. The app's rows are unchanged."
 
       - alert: SluiceLoadTakesLong
         expr: bulk_load_longest_seconds > 3 * 3600 and meta_is_leader == 1
@@ -119,7 +119,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The data of {{ $labels.app_name }} is {{ $value | humanizeDuration }} old"
-          description: "'load_history -a {{ $labels.app_name }}' shows whether a load failed, is held, was rolled back or never started. The app env bulk_load.max_data_age_seconds sets the limit."
+          description: "'load_history --app {{ $labels.app_name }}' shows whether a load failed, is held, was rolled back or never started. The app env bulk_load.max_data_age_seconds sets the limit."
 
       - alert: SluiceReplaceMissing
         expr: abs(replace_age_seconds) > replace_age_max_seconds and on(instance) meta_is_leader == 1
@@ -127,7 +127,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The last replace of {{ $labels.app_name }} is {{ $value | humanizeDuration }} old"
-          description: "Check the job that replaces the app, and 'load_history -a {{ $labels.app_name }}'. The app env bulk_load.max_replace_age_seconds sets the limit."
+          description: "Check the job that replaces the app, and 'load_history --app {{ $labels.app_name }}'. The app env bulk_load.max_replace_age_seconds sets the limit."
 
       - alert: SluiceQuotaNearlyUsed
         expr: app_quota_used_bytes / app_quota_bytes > 0.9

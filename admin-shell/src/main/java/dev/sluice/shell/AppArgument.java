@@ -31,6 +31,19 @@ final class AppArgument {
                 .type(Selection.class)
                 .converters(text -> new Selection(QuotedWords.unmask(text)))
                 .build());
+        if (!command.positionalParameters().isEmpty()) {
+            command.preprocessor((stack, spec, argument, info) -> {
+                // Picocli would read the key -abc as the app bc. The stack has the first word last.
+                for (String word : stack.subList(stack.lastIndexOf("--") + 1, stack.size())) {
+                    if (word.matches("(?s)-j*a[^=].*")) {
+                        throw new ParameterException(
+                                command.commandLine(),
+                                "Unknown option: '" + word + "'; put -- before such a key or value");
+                    }
+                }
+                return false;
+            });
+        }
     }
 
     /** The app to select while the parsed command runs. */

@@ -56,10 +56,8 @@ public final class DirectCommands {
                 .usageHelp(true)
                 .description("Show this help message and exit.")
                 .build());
-        if (command.parser().stopAtPositional()) {
-            // A trailing --meta must select the cluster, instead of being sent to the default cluster.
-            command.parser().stopAtPositional(false).unmatchedOptionsArePositionalParams(true);
-        }
+        // A --meta after a remote command must select the cluster, instead of being sent to the default cluster.
+        command.parser().stopAtPositional(false);
     }
 
     private int connectAndRun(IExecutionStrategy inShell, ParseResult parsed) {

@@ -28,9 +28,9 @@ class DirectCommandsTest {
 
     @Test
     void argumentsAreNotSplitAgain() {
-        run(0, "set", "--app", "orders", "--", "--app", "a b; ls", "'#@x");
+        run(0, "set", "--app", "orders", "--", "-app", "a b; ls", "'#@x");
 
-        assertThat(run(0, "get", "--app=orders", "--", "--app", "a b; ls")).isEqualTo("\"'#@x\"\n");
+        assertThat(run(0, "get", "--app=orders", "--", "-app", "a b; ls")).isEqualTo("\"'#@x\"\n");
     }
 
     @ParameterizedTest
@@ -64,6 +64,8 @@ class DirectCommandsTest {
             drop --app orders --app other      | name the app once
             drop orders -aother                | name the app once
             drop --app --json                  | name the app once
+            multi_del k s -aorders             | Unknown option: '-aorders'
+            remote_command help --nodes x      | Unknown option
             load_history                       | Missing required option: '--app=
             set --app orders k s -hello        | put -- before
             safe_to_stop --timeout soon        | such as 30m

@@ -181,6 +181,23 @@ final class SluiceTest {
     }
 
     @Test
+    void everyCommandPrintsItsHelp() {
+        new CommandLine(Sluice.class).getSubcommands().values().forEach(SluiceTest::assertPrintsHelp);
+    }
+
+    private static void assertPrintsHelp(CommandLine command) {
+        String name = command.getCommandSpec().qualifiedName();
+        StringWriter output = new StringWriter();
+        PrintWriter writer = new PrintWriter(output);
+
+        int code = Sluice.run(writer, writer, (name.replaceFirst("sluice ", "") + " --help").split(" "));
+
+        assertThat(code).as("%s", output).isZero();
+        assertThat(output.toString()).contains("Usage:");
+        command.getSubcommands().values().forEach(SluiceTest::assertPrintsHelp);
+    }
+
+    @Test
     void internalErrorKeepsStackTrace() throws Exception {
         assertThat(Sluice.report(new ConfigException("what is wrong"), command)).isEqualTo(1);
         assertThatThrownBy(() -> Sluice.report(new IllegalStateException("a bug"), command))

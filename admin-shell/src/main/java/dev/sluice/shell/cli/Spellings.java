@@ -46,10 +46,12 @@ public final class Spellings implements CommandLine.IHelpFactory {
             public IOptionRenderer createDefaultOptionRenderer() {
                 IOptionRenderer renderer = super.createDefaultOptionRenderer();
                 return (option, labels, scheme) -> renderer.render(
-                        option.toBuilder()
-                                .names(shown(option).toArray(String[]::new))
-                                .description(option.description())
-                                .build(),
+                        shown(option).size() == option.names().length
+                                ? option
+                                : option.toBuilder()
+                                        .names(shown(option).toArray(String[]::new))
+                                        .description(option.description())
+                                        .build(),
                         labels,
                         scheme);
             }

@@ -154,7 +154,7 @@ final class PublishGateTest {
         cluster.create("right", 1);
         String started = load(0, "left", 10, "-m replace --hold -w");
         long left = newestId("left");
-        assertThat(started).contains("load id " + left, "-a left --load-id " + left);
+        assertThat(started).contains("load id " + left, "--app left --load-id " + left);
         assertThat(shell(0, "query_bulk_load_status -a left -j")).containsPattern("\"load_id\": \"?" + left);
         assertThat(load(0, "right", 20, "--hold -j")).contains("\"load_id\": " + newestId("right"));
         long right = newestId("right");
