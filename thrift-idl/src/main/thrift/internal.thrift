@@ -145,7 +145,7 @@ struct DiskHealth {
 
 struct AppSize {
     1: i64 diskBytes;                // all files of the replicas
-    2: i64 quotaBytes;               // the SST files of the members, without those that only a load has
+    2: i64 quotaBytes;               // the live SST files of the members, and those of their kept epochs
 }
 
 struct Beat {

@@ -141,8 +141,9 @@ public record AccessRules(
                     + AppAccess.WRITERS + "; set the latter to * if this is intended");
         }
         if (AppAccess.isOpen(envs)) {
-            return Optional.of("only its administrators and super users can read its rows: set the env "
-                    + AppAccess.READERS + "; set it to an empty value if this is intended");
+            return Optional.of(
+                    "only its administrators and super users can read its rows, if all servers set require_access_lists: set the env "
+                            + AppAccess.READERS + "; set it to an empty value if this is intended");
         }
         return AppAccess.listsOf(envs).entrySet().stream()
                 .filter(list ->

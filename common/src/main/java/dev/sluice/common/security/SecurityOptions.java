@@ -72,7 +72,7 @@ public final class SecurityOptions {
     public static final Option<Boolean> LISTS_REQUIRED = Options.bool("security", "require_access_lists")
             .defaultValue(false)
             .doc(
-                    "With enable_acl: close an app without readers or writers to all but its administrators and super_users.");
+                    "With enable_acl, on all servers: close an app without readers or writers to all but its administrators and super_users.");
     public static final Option<String> AUDIT_FILE = Options.string("security", "audit_log_file")
             .defaultValue("")
             .doc("File for the audit lines, rotated like --log-file. If empty, they are in the server's log.");

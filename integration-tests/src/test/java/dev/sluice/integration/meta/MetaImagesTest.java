@@ -164,8 +164,10 @@ final class MetaImagesTest {
 
     private static List<Object> answers(AdminClient admin) {
         return List.of(
-                admin.listApps(AppStatus.AS_AVAILABLE),
-                admin.listApps(AppStatus.AS_DROPPED),
+                // Sizes are measured, not stored.
+                admin.listApps(AppStatus.AS_INVALID).stream()
+                        .map(app -> app.setDiskBytes(0).setQuotaUsedBytes(0))
+                        .toList(),
                 admin.app("orders").getEnvs(),
                 admin.queryConfig("orders").getPartitions(),
                 admin.listNodes(),

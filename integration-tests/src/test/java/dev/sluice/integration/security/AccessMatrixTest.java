@@ -160,7 +160,8 @@ class AccessMatrixTest {
         AdminClient admin = cluster.client("root").admin();
         List<String> state = new ArrayList<>();
         for (AppInfo app : admin.listApps(AppStatus.AS_INVALID)) {
-            state.add(app.toString());
+            // Sizes change in the background.
+            state.add(app.setDiskBytes(0).setQuotaUsedBytes(0).toString());
             if (app.getStatus() == AppStatus.AS_AVAILABLE && app.getAppName().equals(name)) {
                 state.add(cluster.shell("root").run(name, "full_scan").output());
                 state.add(admin.loadHistory(name).size() + " loads, "

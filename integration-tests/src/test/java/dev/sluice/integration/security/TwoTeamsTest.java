@@ -127,6 +127,9 @@ class TwoTeamsTest {
         run("olga", "set_app_envs limits.quota_bytes " + 5 * bytes / 2);
         run("carl", load(store));
 
+        long epoch = cluster.client("carl").epochs().mark(List.of(app)).join();
+        assertThat(cluster.fail("ben", app, "keep_epoch " + app + " " + epoch)).contains("would use the app's quota");
+
         run("olga", "set_app_envs limits.quota_bytes 1");
         await().atMost(60, TimeUnit.SECONDS)
                 .until(() ->

@@ -38,7 +38,7 @@ public final class AppEnvs {
     static final String NO_EFFECT = "Has no effect. In Pegasus: ";
 
     private static final Pattern ROOT =
-            Pattern.compile("(?!file:|.*/\\.\\.?(/|$))([a-z0-9]+://[^@?#\\p{Cntrl}]+|/\\P{Cntrl}*)");
+            Pattern.compile("(?!.*/\\.\\.?(/|$))((s3|hdfs)://[^@?#\\p{Cntrl}]+|/\\P{Cntrl}*)");
 
     /** The envs of {@link FormatFeature#APP_LIMITS}. */
     private static final List<String> LIMITS =
@@ -374,7 +374,7 @@ public final class AppEnvs {
                 AppLimits.ROOTS,
                 list(
                                 ROOT.asMatchPredicate().and(root -> !Secrets.areIn(root)),
-                                "absolute paths or URIs",
+                                "absolute paths, s3:// or hdfs:// URIs",
                                 "/mnt/sluice/shop")
                         .doc(
                                 "Directories for the app's sets and checkpoints; the first is the default of sluice load."));

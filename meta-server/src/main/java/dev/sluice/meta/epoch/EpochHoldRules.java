@@ -1,5 +1,6 @@
 package dev.sluice.meta.epoch;
 
+import dev.sluice.common.security.AppLimits;
 import dev.sluice.common.security.Permissions;
 import dev.sluice.common.security.Right;
 import dev.sluice.meta.epoch.app.EpochHolds;
@@ -80,6 +81,10 @@ final class EpochHoldRules {
         }
         if (findOwn().isPresent()) {
             return Optional.empty();
+        }
+        if (AppLimits.quotaBytes(app.envs()).isPresent()) {
+            return Optional.of(client.deny(Right.OPERATE, "keep " + described())
+                    + ", because it would use the app's quota: ask an administrator of the app to keep it");
         }
         if (holds.holds().stream()
                         .filter(hold -> Objects.equals(hold.owner(), owner))

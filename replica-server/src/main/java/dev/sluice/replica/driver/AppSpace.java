@@ -1,5 +1,6 @@
 package dev.sluice.replica.driver;
 
+import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.replication.RoleName;
 import dev.sluice.wire.internal.AppSize;
 import java.io.IOException;
@@ -24,21 +25,27 @@ import org.slf4j.LoggerFactory;
 public final class AppSpace {
     private static final Logger LOG = LoggerFactory.getLogger(AppSpace.class);
 
+    /** A server with more replicas skips rounds, so that the cost does not grow with their number. */
+    private static final int REPLICAS_PER_ROUND = 100;
+
+    private final Map<Path, Long> rounds = new ConcurrentHashMap<>();
     private final Map<Path, Map<Integer, AppSize>> byDisk = new ConcurrentHashMap<>();
     private volatile Set<Integer> overQuota = Set.of();
 
-    /** Measures those replicas that are in the data directory. Blocks. */
+    /** Measures those replicas that are in the data directory. Called periodically. Blocks. */
     public void measure(Path disk, Collection<Replica> replicas) {
+        if ((rounds.merge(disk, 1L, Long::sum) - 1) % (1 + replicas.size() / REPLICAS_PER_ROUND) != 0) {
+            return;
+        }
         Map<Integer, AppSize> sizes = new HashMap<>();
         for (Replica replica : replicas) {
             if (replica.path().startsWith(disk)) {
                 try {
-                    AppSize size = sizeOf(replica.path());
-                    boolean isMember =
-                            replica.view().isPrimary() || replica.view().role() == RoleName.SECONDARY;
-                    sizes.merge(replica.gpid().appId(), isMember ? size : size.setQuotaBytes(0), AppSpace::sum);
-                } catch (UncheckedIOException e) {
-                    // The disk's own check reports a failure.
+                    AppSize size = sizeOf(replica);
+
+                    sizes.merge(replica.gpid().appId(), size, AppSpace::sum);
+                } catch (UncheckedIOException | EngineException e) {
+                    // The engine is being replaced, or the disk's own check reports a failure.
                     LOG.debug("{}: cannot measure the replica", replica.gpid(), e);
                 }
             }
@@ -61,19 +68,33 @@ public final class AppSpace {
         return overQuota.contains(appId);
     }
 
-    /** Counts a file with several hard links once. Blocks. */
-    static AppSize sizeOf(Path replica) {
-        Path loads = replica.resolve("load");
+    /** Blocks. */
+    static AppSize sizeOf(Replica replica) {
+        boolean isMember = replica.view().isPrimary() || replica.view().role() == RoleName.SECONDARY;
+        return isMember
+                ? sizeOf(replica.path(), replica.rows().size().tableBytes())
+                : sizeOf(replica.path(), 0).setQuotaBytes(0);
+    }
+
+    /**
+     * Counts a file with several hard links once. A quota counts the engine's live files and those of kept epochs, so that neither a
+     * compaction nor a learner stops an app's writes.
+     */
+    static AppSize sizeOf(Path replica, long liveBytes) {
+        Path engine = replica.resolve("engine");
+        Path epochs = replica.resolve("epochs");
         Map<Object, Long> all = new HashMap<>();
-        Map<Object, Long> tables = new HashMap<>();
+        Map<Object, Long> onlyInEpochs = new HashMap<>();
         try {
             Files.walkFileTree(replica, new SimpleFileVisitor<>() {
                 @Override
                 public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
                     Object inode = Objects.requireNonNullElse(attributes.fileKey(), file);
                     all.put(inode, attributes.size());
-                    if (file.toString().endsWith(".sst") && !file.startsWith(loads)) {
-                        tables.put(inode, attributes.size());
+                    if (file.startsWith(engine)) {
+                        onlyInEpochs.put(inode, 0L);
+                    } else if (file.startsWith(epochs) && file.toString().endsWith(".sst")) {
+                        onlyInEpochs.putIfAbsent(inode, attributes.size());
                     }
                     return FileVisitResult.CONTINUE;
                 }
@@ -90,7 +111,7 @@ public final class AppSpace {
         }
         return new AppSize(
                 all.values().stream().reduce(0L, Long::sum),
-                tables.values().stream().reduce(0L, Long::sum));
+                onlyInEpochs.values().stream().reduce(liveBytes, Long::sum));
     }
 
     private static AppSize sum(AppSize one, AppSize other) {

@@ -32,7 +32,7 @@ public final class PartitionSizeHandler {
                                 return;
                             }
                             if (request.isForQuota()) {
-                                long bytes = AppSpace.sizeOf(replica.path()).getQuotaBytes();
+                                long bytes = AppSpace.sizeOf(replica).getQuotaBytes();
                                 responder.reply(new PartitionSizeReply(Wire.error(ErrorCode.ERR_OK), 0, bytes));
                                 return;
                             }

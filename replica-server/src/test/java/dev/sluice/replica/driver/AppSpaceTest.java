@@ -16,11 +16,12 @@ class AppSpaceTest {
         write(replica.resolve("epochs/7/2.sst"), 10);
         write(replica.resolve("load/3.sst"), 100);
         write(replica.resolve("log/segment"), 1000);
+        write(replica.resolve("engine/compacting.sst"), 10_000);
         Files.createLink(replica.resolve("epochs/7/1.sst"), served);
         Files.createLink(replica.resolve("load/1.sst"), served);
 
-        assertThat(AppSpace.sizeOf(replica)).isEqualTo(new AppSize(1111, 11));
-        assertThat(AppSpace.sizeOf(replica.resolve("removed"))).isEqualTo(new AppSize(0, 0));
+        assertThat(AppSpace.sizeOf(replica, 1)).isEqualTo(new AppSize(11_111, 11));
+        assertThat(AppSpace.sizeOf(replica.resolve("removed"), 0)).isEqualTo(new AppSize(0, 0));
     }
 
     private static Path write(Path file, int bytes) throws IOException {

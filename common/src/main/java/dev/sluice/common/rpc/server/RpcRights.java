@@ -6,6 +6,7 @@ import dev.sluice.common.rpc.InternalRpcs;
 import dev.sluice.common.rpc.Rpc;
 import dev.sluice.common.security.Right;
 import dev.sluice.wire.admin.Command;
+import dev.sluice.wire.bulkload.StartBulkLoadRequest;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +36,10 @@ final class RpcRights {
     }
 
     /** True for a change of the cluster or of an app's settings or loads, and for a remote command. A new RPC counts as a change. */
-    static boolean isAudited(Rpc<?, ?> rpc) {
+    static boolean isAudited(Rpc<?, ?> rpc, TBase<?, ?> request) {
+        if (request instanceof StartBulkLoadRequest start && start.isDryRun()) {
+            return false;
+        }
         return switch (RIGHTS.getOrDefault(rpc.taskCode(), defaultRight(rpc.taskCode()))) {
             case ADMINISTER -> true;
             case OPERATE -> !rpc.equals(AdminRpcs.QUERY_LOAD_TARGET) && !rpc.equals(AdminRpcs.PREFETCH_BULK_LOAD);

@@ -249,7 +249,7 @@ final class ServerConnection extends ByteToMessageDecoder {
             return;
         }
         // Meta servers poll each other with remote commands.
-        if (isAdmin && peer == null && RpcRights.isAudited(entry.rpc())) {
+        if (isAdmin && peer == null && RpcRights.isAudited(entry.rpc(), request)) {
             responder = new AuditedResponder<>(responder, caller(ctx), entry.rpc(), request);
         }
         if (visitor != null && !visitor.admits(ctx, entry.rpc(), frame.header(), request)) {
