@@ -26,6 +26,8 @@ final class TableFiles {
     private static final Pattern HADOOP_S3 = Pattern.compile("^s3[an]://");
     private static final Pattern REDUNDANT = Pattern.compile("^(\\./)+|(?<=[^:/]/)(\\.?/)+");
 
+    private static final int SAMPLED_FILES = 100;
+
     private final Path table;
     private final LakeRequest.Stores stores;
 
@@ -85,15 +87,25 @@ final class TableFiles {
         return root.resolve(uri.group(3));
     }
 
-    /** Resolves a file that the build will need, and starts to check that it exists, with this size unless that is 0. */
+    /** Resolves a file that the build will need, with this size unless that is 0. */
     synchronized Path expect(String location, long bytes) throws IOException {
         Path file = resolve(location);
         expected.put(file, bytes);
-        StoreFileSystem.willLookUp(file);
+
         return file;
     }
 
+    /** In a store, looking up every data file could double the requests. Those outside a sample are checked when they are read. */
     synchronized void requireExpected() throws IOException {
+        int step = 1 + expected.size() / SAMPLED_FILES;
+        int index = 0;
+        for (Map.Entry<Path, Long> file : expected.entrySet()) {
+            if (file.getValue() <= 0 || index++ % step == 0) {
+                StoreFileSystem.willLookUp(file.getKey());
+            } else {
+                StoreFileSystem.assumeSize(file.getKey(), file.getValue());
+            }
+        }
         for (Map.Entry<Path, Long> file : expected.entrySet()) {
             long bytes = Files.size(file.getKey());
             if (file.getValue() > 0 && bytes != file.getValue()) {

@@ -20,8 +20,10 @@ import dev.sluice.bulkload.store.testing.InMemoryBlockStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -183,6 +185,26 @@ final class DeltaTableTest {
             assertThat(Tables.values(first, "id")).containsExactly("1");
             assertThat(first.identity())
                     .isNotEqualTo(Tables.open(table, CURRENT).identity());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {-1, 0, 1})
+    void remoteFileOutsideTheSampleIsCheckedWhenRead(int extraBytes) throws IOException {
+        byte[] content = Files.readAllBytes(file("a", 1));
+        log.commit(protocol(""), metadata("none", "", ID));
+        log.commit(IntStream.range(0, 100)
+                .mapToObj(i -> add("f" + i, "").replace("'size':0", "'size':" + content.length))
+                .toArray(String[]::new));
+        InMemoryBlockStore store = Tables.upload(table, new InMemoryBlockStore());
+        IntStream.range(0, 99).forEach(i -> store.put("copy/f" + i, content));
+        if (extraBytes != 0) {
+            store.put("copy/f99", Arrays.copyOf(content, content.length + extraBytes));
+        }
+
+        try (StoreFileSystem remote = Tables.mount(store, table)) {
+            LakeSnapshot snapshot = Tables.open(remote.getPath("/copy"), CURRENT);
+            assertThatThrownBy(() -> Tables.values(snapshot, "id")).hasMessageContaining("copy/f99");
         }
     }
 

@@ -100,6 +100,13 @@ public final class StoreFileSystem extends FileSystem {
         }
     }
 
+    /** Saves the lookup of a file. Reading its end fails if it is missing or has another size. */
+    public static void assumeSize(Path file, long size) {
+        if (file instanceof RemotePath remote) {
+            remote.getFileSystem().snapshot.assumeFile(remote, size);
+        }
+    }
+
     /** Starts to list a directory, and the trees of its wanted entries. */
     public static void willList(Path directory, Predicate<String> wanted) {
         if (directory instanceof RemotePath remote) {

@@ -107,6 +107,10 @@ final class StoreSnapshot {
         unchanged = ConcurrentHashMap.newKeySet();
     }
 
+    void assumeFile(RemotePath path, long size) {
+        probed.putIfAbsent(path, Optional.of(StoreEntry.file(path.inStore(), size, "")));
+    }
+
     void probeAhead(RemotePath path) {
         var unused = probesAhead.computeIfAbsent(path, key -> requests.submit(() -> probe(path)));
     }
