@@ -41,7 +41,7 @@ class CompletionCommandTest {
             roll                         | rollback_bulk_load
             help roll                    | rollback_bulk_load
             fileset b                    | build
-            fileset build ls --part      | --partitions
+            fileset build ls --sidec     | --sidecars
             rollback-bulk-load --a       | --app
             scrub --w                    | --watch
             load --mode r                | replace
