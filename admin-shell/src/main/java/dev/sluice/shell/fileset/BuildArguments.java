@@ -8,7 +8,7 @@ import dev.sluice.bulkload.build.BuildResult;
 import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.FileSetLocation;
-import dev.sluice.bulkload.input.RowReaders;
+import dev.sluice.bulkload.input.LakeRows;
 import dev.sluice.bulkload.sst.SstOptions;
 import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.work.StopSignal;
@@ -147,7 +147,7 @@ public final class BuildArguments {
 
     public RowSource open(InputOptions input) throws IOException {
         RowSource rows = input.open(badRowsFile());
-        RowReaders.snapshotOf(rows).ifPresent(snapshot -> {
+        LakeRows.snapshotOf(rows).ifPresent(snapshot -> {
             PrintWriter err = spec.commandLine().getErr();
             err.println("reading " + snapshot.label() + ": "
                     + CountFormat.of(snapshot.files().size(), "file") + ", " + DisplayFormats.bytes(rows.bytesTotal()));

@@ -8,6 +8,7 @@ import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.ClusterLimits;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.fileset.SourceException;
+import dev.sluice.bulkload.input.LakeRows;
 import dev.sluice.bulkload.input.RowReaders;
 import dev.sluice.bulkload.write.FileSetBuilder;
 import dev.sluice.common.time.SystemClock;
@@ -164,7 +165,7 @@ final class FilesetBuildCommand implements Callable<Integer> {
                 DisplayFormats.bytes(result.bytes()),
                 elapsedMs / 1000.0,
                 CountFormat.of(result.rows() * 1000 / elapsedMs, "row"));
-        RowReaders.snapshotOf(rows).ifPresent(snapshot -> out.println("built from " + snapshot.label()));
+        LakeRows.snapshotOf(rows).ifPresent(snapshot -> out.println("built from " + snapshot.label()));
         arguments.printDetails(out, result);
     }
 

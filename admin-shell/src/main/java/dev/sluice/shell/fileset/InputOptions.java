@@ -4,6 +4,7 @@ import dev.sluice.bulkload.build.Columns;
 import dev.sluice.bulkload.build.ReadOptions;
 import dev.sluice.bulkload.build.RowFormat;
 import dev.sluice.bulkload.build.RowSource;
+import dev.sluice.bulkload.input.LakeRows;
 import dev.sluice.bulkload.input.RowReaders;
 import dev.sluice.bulkload.input.lake.LakeRequest;
 import dev.sluice.bulkload.input.lake.LakeSnapshot;
@@ -179,7 +180,7 @@ public final class InputOptions {
             BadRowsFile.requireSafeToWrite(badRows.get(), inputs);
         }
         return table.isPresent()
-                ? RowReaders.openTable(inputs.get(0), table.get(), options, mayBeEmpty)
+                ? LakeRows.openTable(inputs.get(0), table.get(), options, mayBeEmpty)
                 : RowReaders.openAll(inputs, known, options, mayBeEmpty, badRows);
     }
 

@@ -5,6 +5,7 @@ import dev.sluice.bulkload.build.BuildResult;
 import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.fileset.TableFacts;
+import dev.sluice.bulkload.input.LakeRows;
 import dev.sluice.bulkload.input.RowReaders;
 import dev.sluice.bulkload.input.lake.LakeSnapshot;
 import dev.sluice.bulkload.work.StoppedException;
@@ -66,9 +67,8 @@ final class RowInput implements LoadInput {
                         .anyMatch(file -> !Files.isRegularFile(file)
                                 || file.startsWith("/dev/fd")
                                 || file.startsWith("/dev/stdin"));
-        this.fingerprinter = isStream || RowReaders.snapshotOf(rows).isPresent()
-                ? null
-                : new FileFingerprinter(files, input.paths());
+        this.fingerprinter =
+                isStream || LakeRows.snapshotOf(rows).isPresent() ? null : new FileFingerprinter(files, input.paths());
     }
 
     @Override
@@ -81,12 +81,12 @@ final class RowInput implements LoadInput {
 
     @Override
     public String snapshot() {
-        return RowReaders.snapshotOf(rows).map(LakeSnapshot::label).orElse("");
+        return LakeRows.snapshotOf(rows).map(LakeSnapshot::label).orElse("");
     }
 
     @Override
     public Optional<InputIdentity> identity() throws IOException, StoppedException {
-        Optional<LakeSnapshot> snapshot = RowReaders.snapshotOf(rows);
+        Optional<LakeSnapshot> snapshot = LakeRows.snapshotOf(rows);
         if (snapshot.isPresent()) {
             String text = new Fingerprint(List.of(snapshot.get().identity())).text();
             return Optional.of(withOptions(new InputIdentity(text, text)));

@@ -11,7 +11,6 @@ import dev.sluice.bulkload.fileset.TableFacts;
 import dev.sluice.bulkload.input.column.ReadContext;
 import dev.sluice.bulkload.input.delimited.DelimitedRows;
 import dev.sluice.bulkload.input.json.JsonRows;
-import dev.sluice.bulkload.input.lake.LakeSnapshot;
 import dev.sluice.bulkload.input.text.InputBytes;
 import dev.sluice.bulkload.input.text.InputCompression;
 import java.io.IOException;
@@ -85,22 +84,6 @@ public final class RowReaders {
             Optional<Path> output)
             throws IOException {
         return new InputFiles(files, format, options, mayBeEmpty, output);
-    }
-
-    /** Reads a snapshot of the named lake table. The result counts as a source of {@link #openAll}. */
-    public static RowSource openTable(Path name, LakeSnapshot snapshot, ReadOptions options, boolean mayBeEmpty)
-            throws IOException {
-        return new InputFiles(name, snapshot, options, mayBeEmpty);
-    }
-
-    /** Present for a source of {@link #openTable}. */
-    public static Optional<LakeSnapshot> snapshotOf(RowSource rows) {
-        return ((InputFiles) rows).snapshot();
-    }
-
-    /** Returns the Parquet reader, or throws an error that names the file which needs it. */
-    public static ParquetInput.Provider parquetPlugin(Path file) throws IOException {
-        return ParquetRows.plugin(file);
     }
 
     /** Returns the format indicated by the file's extension. Throws {@link IllegalArgumentException} for an unknown extension. */

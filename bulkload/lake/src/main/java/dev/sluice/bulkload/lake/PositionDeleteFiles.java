@@ -3,8 +3,8 @@ package dev.sluice.bulkload.lake;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.sluice.bulkload.build.BadRowException;
+import dev.sluice.bulkload.input.LakeRows;
 import dev.sluice.bulkload.input.ParquetInput;
-import dev.sluice.bulkload.input.RowReaders;
 import dev.sluice.bulkload.input.lake.LakeFile;
 import dev.sluice.bulkload.input.remote.StoreFileSystem;
 import java.io.Closeable;
@@ -137,7 +137,7 @@ final class PositionDeleteFiles implements Closeable {
             if (isSpilled) {
                 return;
             }
-            try (ParquetInput input = RowReaders.parquetPlugin(path).open(path, () -> temporary)) {
+            try (ParquetInput input = LakeRows.parquetPlugin(path).open(path, () -> temporary)) {
                 ParquetInput.Selection dataFile = select(input, "file_path");
                 ParquetInput.Selection position = select(input, "pos");
                 for (boolean hasRow = input.next(); hasRow; ) {

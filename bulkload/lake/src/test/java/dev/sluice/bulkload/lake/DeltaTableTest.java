@@ -13,7 +13,7 @@ import dev.sluice.bulkload.build.BadRowException;
 import dev.sluice.bulkload.build.Columns;
 import dev.sluice.bulkload.build.ReadOptions;
 import dev.sluice.bulkload.build.RowSource;
-import dev.sluice.bulkload.input.RowReaders;
+import dev.sluice.bulkload.input.LakeRows;
 import dev.sluice.bulkload.input.lake.LakeSnapshot;
 import dev.sluice.bulkload.input.remote.StoreFileSystem;
 import dev.sluice.bulkload.store.testing.InMemoryBlockStore;
@@ -221,7 +221,7 @@ final class DeltaTableTest {
     }
 
     private int countEntities(String fields) throws IOException {
-        try (RowSource rows = RowReaders.openTable(
+        try (RowSource rows = LakeRows.openTable(
                 table,
                 Tables.open(table, CURRENT),
                 new ReadOptions(Columns.chosen("id", null, null, null).withFields(fields), true),

@@ -10,7 +10,7 @@ import dev.sluice.bulkload.build.PageMemory;
 import dev.sluice.bulkload.build.ReadOptions;
 import dev.sluice.bulkload.build.Row;
 import dev.sluice.bulkload.build.RowSource;
-import dev.sluice.bulkload.input.RowReaders;
+import dev.sluice.bulkload.input.LakeRows;
 import dev.sluice.bulkload.input.lake.LakeRequest;
 import dev.sluice.bulkload.input.lake.LakeSnapshot;
 import dev.sluice.bulkload.input.lake.LakeTables;
@@ -124,7 +124,7 @@ final class Tables {
     }
 
     private static RowSource source(LakeSnapshot snapshot, String column) throws IOException {
-        return RowReaders.openTable(
+        return LakeRows.openTable(
                 Path.of("table"), snapshot, new ReadOptions(Columns.chosen("id", null, column, null), true), true);
     }
 
