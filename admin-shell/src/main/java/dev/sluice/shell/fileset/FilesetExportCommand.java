@@ -246,7 +246,8 @@ final class FilesetExportCommand implements Callable<Integer> {
         BuildMemory.optionForRow(result.largestRowBytes()).ifPresent(options::add);
         if (!options.isEmpty()) {
             out.println("To read it back: sluice fileset build " + (isStandardOutput() ? "<file>" : shellWord(to)) + " "
-                    + String.join(" ", options) + " -p " + info.partitionCount() + " --app <app_name> --root <dir>");
+                    + String.join(" ", options) + " --partitions " + info.partitionCount()
+                    + " --app <app_name> --root <dir>");
         }
         out.flush();
         List<String> warnings = new ArrayList<>();

@@ -93,7 +93,8 @@ final class FilesetExportCommandTest {
         assertThat(run("export", empty, "--to", file, "--format=tsv")).isEqualTo(2);
         assertThat(run("export", empty, "--to", file, "--format=jsonl")).isZero();
         assertThat(out.toString())
-                .contains("fileset build '" + outputs() + "/it'\\''s here' --format=jsonl --allow-empty -p 1");
+                .contains(
+                        "fileset build '" + outputs() + "/it'\\''s here' --format=jsonl --allow-empty --partitions 1");
         assertThat(BuildMemory.optionForRow(7 << 20)).isEmpty();
         assertThat(BuildMemory.optionForRow((7 << 20) + 1)).hasValue("--memory=257M");
     }
