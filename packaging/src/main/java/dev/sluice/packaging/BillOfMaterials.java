@@ -44,6 +44,8 @@ final class BillOfMaterials {
                     .forEach(library ->
                             describe(component.withArrayProperty("components").addObject(), library));
         }
+        // Libraries without Maven metadata are listed without versions, so scanners cannot match them.
+        bom.putArray("compositions").addObject().put("aggregate", "incomplete");
         bom.put(
                 "serialNumber",
                 "urn:uuid:" + UUID.nameUUIDFromBytes(bom.toString().getBytes(UTF_8)));

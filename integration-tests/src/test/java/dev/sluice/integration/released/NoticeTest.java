@@ -8,7 +8,12 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.ZipFile;
 import org.junit.jupiter.api.Tag;
@@ -20,15 +25,42 @@ import org.junit.jupiter.api.io.TempDir;
 final class NoticeTest {
     private static final Path PROJECT = Path.of("..");
     private static final String JDK = System.getProperty("java.home");
+    private static final Pattern SHADED_CLASS = Pattern.compile(".*\\b(?:shaded?|relocated|thirdparty)/(?:parquet/)?"
+            + "((?:(?:com|org|net|io|it|javax|apache|google)/)*[a-z0-9]+(?:_[a-z]+)*).*\\.class");
 
     @TempDir
     private Path directory;
 
+    /** Packaging cannot notice that a jar shades one more library, unless that library has Maven metadata. */
+    @Test
+    void everyShadedPackageHasBeenReviewed() throws IOException {
+        Set<String> packages = new TreeSet<>();
+        for (Path file : shippedJars()) {
+            try (ZipFile jar = new ZipFile(file.toFile())) {
+                jar.stream()
+                        .map(entry -> SHADED_CLASS.matcher(entry.getName()))
+                        .filter(Matcher::matches)
+                        .forEach(name -> packages.add(name.group(1)));
+            }
+        }
+
+        assertThat(packages)
+                .as("shaded packages; update NOTICE before this list")
+                .containsOnly("""
+                com/codahale com/ctc com/fasterxml com/google/common com/google/errorprone com/google/gson
+                com/google/j2objc com/google/protobuf com/google/re2j com/jcraft com/nimbusds com_google_protobuf fdp gson
+                io/grpc io/netty io/perfmark it/unimi jackson javax/activation javax/servlet javax/ws javax/xml jcip
+                net/jodah net/openhft org/apache/avro org/apache/commons org/apache/curator org/apache/http
+                org/apache/kerby org/apache/thrift org/checkerframework org/codehaus org/eclipse org/jctools
+                org/jline org/jspecify org/xbill protobuf publicsuffix
+                """.strip().split("\\s", -1));
+    }
+
     @Test
     void namesExactlyTheLibrariesOfThePackages() throws Exception {
-        linkJarsOf("dist/target/lib");
-        for (String plugin : List.of("hdfs", "lake", "parquet", "s3")) {
-            linkJarsOf("bulkload/" + plugin + "/target/plugin");
+        for (Path jar : shippedJars()) {
+            Path links = Files.createDirectories(directory.resolve(PROJECT.relativize(jar.getParent())));
+            Files.createSymbolicLink(links.resolve(jar.getFileName()), jar.toRealPath());
         }
 
         run("../packaging/describe", JDK, "sluice", "1.0", directory.toString());
@@ -80,13 +112,18 @@ final class NoticeTest {
                 .containsOnly(shadedGroups);
     }
 
-    private void linkJarsOf(String built) throws IOException {
-        Path links = Files.createDirectories(directory.resolve(built));
-        try (Stream<Path> files = Files.list(PROJECT.resolve(built))) {
-            for (Path file : files.toList()) {
-                Files.createSymbolicLink(links.resolve(file.getFileName()), file.toRealPath());
+    private static List<Path> shippedJars() throws IOException {
+        List<String> directories = new ArrayList<>(List.of("dist/target/lib"));
+        for (String plugin : List.of("hdfs", "lake", "parquet", "s3")) {
+            directories.add("bulkload/" + plugin + "/target/plugin");
+        }
+        List<Path> jars = new ArrayList<>();
+        for (String built : directories) {
+            try (Stream<Path> files = Files.list(PROJECT.resolve(built))) {
+                files.filter(file -> file.toString().endsWith(".jar")).forEach(jars::add);
             }
         }
+        return jars;
     }
 
     private static Path localRepository() {
