@@ -237,7 +237,7 @@ class TablesTest {
                                 + rows.stream()
                                         .filter(row -> !row.endsWith("(delete)"))
                                         .count() + " rows",
-                        "[b'London', b'36']");
+                        "HGETALL users:42");
     }
 
     @Test
