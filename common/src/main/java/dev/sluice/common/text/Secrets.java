@@ -11,7 +11,8 @@ public final class Secrets {
 
     /** A query parameter or an argument, such as {@code X-Amz-Signature=} or {@code secret_key=}, but not a directory name. */
     private static final Pattern NAMED_VALUE = Pattern.compile("(?i)(?<![\\w./-])([\\w.-]{0,64}"
-            + "(?:secret|(?:secret|access|api)[._-]?key|password|token|signature|credential)=|sig=)[^\\s&'\"]+");
+            + "(?:secret|(?:secret|access|api)[._-]?key|password|token|signature|credential)(?:=['\"]?|\": ?\")|sig=)"
+            + "(?:(?<=['\"])[^'\"\n]+|[^\\s&'\"\\\\]+)");
 
     private static final Pattern QUERY = Pattern.compile("(://[^\\s?]{0,2048}\\?)[\\w.-]{1,64}=[^\\s'\"]*");
 
@@ -20,7 +21,7 @@ public final class Secrets {
     /** Replaces every credential, and the query of every URI, with {@code ***}. */
     public static String redact(String text) {
         String safe = text.indexOf('@') < 0 ? text : USER_INFO.matcher(text).replaceAll("***@");
-        return safe.indexOf('=') < 0
+        return safe.indexOf('=') < 0 && !safe.contains("\":")
                 ? safe
                 : NAMED_VALUE.matcher(QUERY.matcher(safe).replaceAll("$1***")).replaceAll("$1***");
     }

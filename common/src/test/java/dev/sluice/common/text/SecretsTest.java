@@ -15,6 +15,8 @@ final class SecretsTest {
         "/srv/s3:/id:hidden@bucket, /srv/s3:/***@bucket",
         "https://hidden@host:9000/a, https://***@host:9000/a",
         "s3://bucket/a?X-Amz-Signature=hidden&b=c failed, s3://bucket/a?*** failed",
+        "secret_key='hid den' a=b, secret_key='***' a=b",
+        "{\"password\": \"hidden\"}, {\"password\": \"***\"}",
         "/a?password=hidden, /a?password=***",
         "bucket=b aws_secret_access_key=hid/den region=r, bucket=b aws_secret_access_key=*** region=r"
     })
