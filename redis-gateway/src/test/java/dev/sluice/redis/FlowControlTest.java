@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.function.LongSupplier;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -169,12 +170,17 @@ final class FlowControlTest {
             gateway.table.fault = random.nextBoolean() ? ErrorCode.ERR_NETWORK_FAILURE : ErrorCode.ERR_OK;
             gateway.schedule(5_000, () -> gateway.table.fault = ErrorCode.ERR_OK);
 
-            // A stalled client may keep a few small replies.
+            // Each stalled client may keep a few small replies.
+            List<Client> stalled = expected.keySet().stream()
+                    .filter(client -> client.readBytesPerStep == 0)
+                    .toList();
+            LongSupplier keptBytesMax =
+                    () -> stalled.stream().filter(Client::isOpen).count() * FlowControl.SMALL_BYTES;
             gateway.runUntil(() -> expected.entrySet().stream()
                     .allMatch(each ->
                             haveEnded(List.of(each.getKey()), each.getValue().size())
                                     || (each.getKey().readBytesPerStep == 0
-                                            && gateway.flow.bytes() <= FlowControl.SMALL_BYTES)));
+                                            && gateway.flow.bytes() <= keptBytesMax.getAsLong())));
 
             expected.forEach((client, replies) ->
                     assertThat(client.replies).isEqualTo(replies.subList(0, client.replies.size())));

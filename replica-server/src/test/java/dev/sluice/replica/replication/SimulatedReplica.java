@@ -320,7 +320,12 @@ final class SimulatedReplica implements Effect.Handler {
 
     @Override
     public void serve(Effect.Serve effect) {
-        assertThat(role).isInstanceOf(Primary.class);
+        // A damaged primary may step down in the step of its first commit. The driver serves only if the role does.
+        if (role instanceof Failed) {
+            assertThat(role.status().serving()).isFalse();
+        } else {
+            assertThat(role).isInstanceOf(Primary.class);
+        }
     }
 
     @Override
