@@ -103,7 +103,7 @@ final class OldClusterTest {
         LOG.info("Seed {}, directory {}", seed, directory);
         cluster = new AgingCluster(directory);
         cluster.start();
-        merged = ModeledApp.create(cluster, "merged", 2, Map.of());
+        merged = ModeledApp.create(cluster, "merged", 2, Map.of("limits.quota_bytes", "64M"));
         loaded.put(LoadMode.MERGE, merged);
         Map<String, String> keptByAge = Map.of(
                 "replica.bulk_load_generations_kept",
