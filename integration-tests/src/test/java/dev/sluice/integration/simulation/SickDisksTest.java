@@ -75,6 +75,8 @@ final class SickDisksTest {
             within(EVICTION_MS_MAX, "an eviction", () -> isOut(sick));
             within(3_000, "fast writes", this::writesAreFast);
             List<Configuration> after = configurations();
+            // The next leader hears of the eviction from the server, which needs one heartbeat to learn of it.
+            requireStaysOut(sick, 1_000);
             cluster().journals().depose();
             requireStaysOut(sick, 20_000);
             isSlow[0] = false;
