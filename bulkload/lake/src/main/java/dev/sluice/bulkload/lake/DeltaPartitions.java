@@ -4,6 +4,7 @@ import dev.sluice.bulkload.input.lake.LakeFormats;
 import dev.sluice.bulkload.input.lake.TableSchema;
 import dev.sluice.bulkload.input.lake.TableType;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -12,6 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Parses and filters the partition values of a Delta table's files. */
@@ -19,6 +21,9 @@ final class DeltaPartitions {
     private final Map<String, TableType.Field> columns = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
     private final Map<Integer, Set<@Nullable Object>> accepted = new HashMap<>();
     private final Set<String> warnings = new LinkedHashSet<>();
+    private final List<Condition> unmatched = new ArrayList<>();
+
+    private record Condition(int column, @Nullable Object value, String warning) {}
 
     DeltaPartitions(TableSchema schema, List<String> names, Map<String, List<String>> filter) throws IOException {
         for (TableType.Field field : schema.row().fields()) {
@@ -32,8 +37,9 @@ final class DeltaPartitions {
                 throw PartitionText.unknownColumn(condition.getKey(), names);
             }
             for (String text : condition.getValue()) {
-                accepted.computeIfAbsent(column.id(), id -> new HashSet<>())
-                        .add(PartitionText.parse(column.name(), column.type(), text));
+                Object value = PartitionText.parse(column.name(), column.type(), text);
+                unmatched.add(new Condition(column.id(), value, PartitionText.unmatchedWarning(column.name(), text)));
+                accepted.computeIfAbsent(column.id(), id -> new HashSet<>()).add(value);
             }
         }
     }
@@ -59,10 +65,14 @@ final class DeltaPartitions {
     }
 
     boolean accepts(Map<Integer, @Nullable Object> values) {
-        return accepted.entrySet().stream().allMatch(column -> column.getValue().contains(values.get(column.getKey())));
+        boolean isAccepted = accepted.entrySet().stream()
+                .allMatch(column -> column.getValue().contains(values.get(column.getKey())));
+        unmatched.removeIf(each -> isAccepted && Objects.equals(each.value(), values.get(each.column())));
+        return isAccepted;
     }
 
     List<String> warnings() {
-        return List.copyOf(warnings);
+        return Stream.concat(warnings.stream(), unmatched.stream().map(Condition::warning))
+                .toList();
     }
 }

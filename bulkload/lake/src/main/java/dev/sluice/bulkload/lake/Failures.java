@@ -9,6 +9,9 @@ import java.util.Objects;
 
 /** Turns the unchecked exceptions of the libraries into errors that name the table and the cause. */
 final class Failures {
+    private static final String KERNEL_PREFIX =
+            "Encountered an error from the underlying engine implementation while trying to ";
+
     private Failures() {}
 
     interface Reading<T> {
@@ -19,7 +22,10 @@ final class Failures {
         try {
             return reading.read();
         } catch (IOException | RuntimeException e) {
-            throw new IOException(table + ": " + describe(e).replace(DeltaFileIo.ROOT, table.toString()), e);
+            String reason = describe(e)
+                    .replace(KERNEL_PREFIX, "cannot read its log, which may be damaged: ")
+                    .replace(DeltaFileIo.ROOT + ": ", "");
+            throw new IOException(table + ": " + reason.replace(DeltaFileIo.ROOT, table.toString()), e);
         }
     }
 

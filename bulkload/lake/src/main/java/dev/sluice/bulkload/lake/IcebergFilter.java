@@ -18,6 +18,8 @@ import org.apache.iceberg.Schema;
 import org.apache.iceberg.TableScan;
 import org.apache.iceberg.expressions.Expression;
 import org.apache.iceberg.expressions.Expressions;
+import org.apache.iceberg.expressions.InclusiveMetricsEvaluator;
+import org.apache.iceberg.expressions.ResidualEvaluator;
 import org.apache.iceberg.expressions.StrictMetricsEvaluator;
 import org.apache.iceberg.mapping.NameMapping;
 import org.apache.iceberg.types.Type;
@@ -32,6 +34,9 @@ final class IcebergFilter {
 
     private final Schema schema;
     private final Set<String> sources = new HashSet<>();
+    /** The conditions that no listed file has met, by their warning. */
+    private final Map<String, Expression> unmatched = new TreeMap<>();
+
     private Expression filter = Expressions.alwaysTrue();
 
     /**
@@ -62,7 +67,9 @@ final class IcebergFilter {
             }
             Expression any = Expressions.alwaysFalse();
             for (String text : condition.getValue()) {
-                any = Expressions.or(any, matching(field, text));
+                Expression one = matching(field, text);
+                unmatched.put(PartitionText.unmatchedWarning(condition.getKey(), text), one);
+                any = Expressions.or(any, one);
             }
             filter = Expressions.and(filter, any);
             sources.add(schema.findColumnName(field.sourceId()));
@@ -82,6 +89,21 @@ final class IcebergFilter {
                     + ", which was written under another partitioning: rewrite the table's data files, or "
                     + LakeFormats.SPARK_REMEDY);
         }
+    }
+
+    void onListed(FileScanTask task) {
+        // The scan has bound the same conditions to the task's partitioning.
+        unmatched
+                .values()
+                .removeIf(condition -> new InclusiveMetricsEvaluator(
+                                schema,
+                                ResidualEvaluator.of(task.spec(), condition, true)
+                                        .residualFor(task.file().partition()))
+                        .eval(task.file()));
+    }
+
+    List<String> warnings() {
+        return List.copyOf(unmatched.keySet());
     }
 
     private Expression matching(PartitionField field, String text) throws IOException {

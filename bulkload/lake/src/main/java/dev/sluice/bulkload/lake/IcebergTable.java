@@ -73,9 +73,8 @@ final class IcebergTable {
         Schema schema = chosen.schema();
         // For the current snapshot, the library binds filters to the current schema, however it was chosen.
         TableScan scan = Objects.equals(snapshot, table.currentSnapshot()) ? table.newScan() : chosen;
-        List<LakeFile> listed =
-                list(scan, new IcebergFilter(metadata.specs(), schema, scan.schema(), request.partitions()));
-
+        IcebergFilter filter = new IcebergFilter(metadata.specs(), schema, scan.schema(), request.partitions());
+        List<LakeFile> listed = list(scan, filter);
         String label = snapshot == null ? "the empty Iceberg snapshot" : "Iceberg snapshot " + snapshot.snapshotId();
         String nameMapping = metadata.property(TableProperties.DEFAULT_NAME_MAPPING, "");
         String identity = String.join(
@@ -84,11 +83,12 @@ final class IcebergTable {
                 Objects.requireNonNullElse(metadata.uuid(), metadata.location()),
                 SchemaParser.toJson(schema),
                 nameMapping);
-        return new LakeSnapshot(label, identity, IcebergSchema.of(schema, nameMapping), listed, List.of(), () -> {
-            try (positions) {
-                files.releaseDownloads();
-            }
-        });
+        return new LakeSnapshot(
+                label, identity, IcebergSchema.of(schema, nameMapping), listed, filter.warnings(), () -> {
+                    try (positions) {
+                        files.releaseDownloads();
+                    }
+                });
     }
 
     /** As in Spark, a branch has the table's current schema, and a tag or an id has the schema of its snapshot. */
@@ -115,6 +115,7 @@ final class IcebergTable {
                     continue;
                 }
                 filter.requireWholeFile(task);
+                filter.onListed(task);
                 listed.add(new LakeFile(expect(task.file(), FileFormat.PARQUET), partitionValues(task), deletes(task)));
             }
         } finally {

@@ -127,6 +127,21 @@ final class DeltaTableTest {
                 .hasMessageContaining("filtered only by p");
     }
 
+    @Test
+    void warnsOfAFilterValueThatSelectsNothing() throws IOException {
+        file("a", 1);
+        log.commit(
+                protocol("'timestampNtz'"),
+                metadata("none", "'p'", ID, field(2, "p", "string")),
+                add("a", "'p':'monday'"));
+
+        assertThat(Tables.open(table, Tables.request("", Map.of("p", List.of("monday", "tuseday"))))
+                        .warnings())
+                .singleElement()
+                .asString()
+                .contains("p=tuseday selects no file");
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"futureFeature", "catalogManaged", "geospatial"})
     void refusesFeaturesByName(String feature) throws IOException {

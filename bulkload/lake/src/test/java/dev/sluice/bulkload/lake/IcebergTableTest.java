@@ -133,6 +133,12 @@ final class IcebergTableTest {
         LakeRequest first = Tables.request(Long.toString(table.currentSnapshot().snapshotId()), Map.of());
         List<String> expected = List.of("{\"id\":0,\"tenant\":\"" + tenant + "\"}");
         assertThat(Tables.read(directory, filtered)).isEqualTo(expected);
+        String absent = new UUID(1, 3).toString();
+        assertThat(Tables.open(directory, Tables.request("", Map.of("tenant", List.of(tenant.toString(), absent))))
+                        .warnings())
+                .singleElement()
+                .asString()
+                .contains("tenant=" + absent + " selects no file");
 
         table.updateSpec().removeField("tenant").commit();
         append(ids("b.parquet", 1));
