@@ -289,9 +289,13 @@ final class RocksDatabase implements AutoCloseable {
 
     EngineSize size() throws RocksDBException {
         long tables = 0;
+        // The aggregated property would include dropped generations that snapshots still hold.
+        String liveBytes = "rocksdb.live-sst-files-size";
+        long bytes = db.getLongProperty(history, liveBytes) + db.getLongProperty(internal, liveBytes);
         generationsLock.readLock().lock();
         try {
             for (ColumnFamilyHandle family : generations.values()) {
+                bytes += db.getLongProperty(family, liveBytes);
                 for (int level = 0; level <= lastLevel(); level++) {
                     tables += Long.parseLong(db.getProperty(family, "rocksdb.num-files-at-level" + level));
                 }
@@ -301,7 +305,7 @@ final class RocksDatabase implements AutoCloseable {
         }
         return new EngineSize(
                 tables,
-                db.getAggregatedLongProperty("rocksdb.live-sst-files-size"),
+                bytes,
                 db.getAggregatedLongProperty("rocksdb.cur-size-all-mem-tables"),
                 db.getAggregatedLongProperty("rocksdb.estimate-table-readers-mem"));
     }

@@ -805,4 +805,19 @@ final class RocksEngineTest extends EngineContract {
                 .isInstanceOfSatisfying(
                         EngineException.class, e -> assertThat(e.kind()).isEqualTo(EngineException.Kind.DISK));
     }
+
+    /** The snapshot of a scan or a recent epoch must not make the next load exceed a quota. */
+    @Test
+    void aDroppedGenerationDoesNotCountWhileASnapshotHoldsIt() {
+        try (Engine engine = open()) {
+            engine.apply(1, List.of(put("a", new BigInteger(800_000, new Random(1)).toString(32))));
+            engine.flush();
+            try (EngineSnapshot unused = engine.snapshot()) {
+                engine.publish(2, replacement(7), List.of(stage("1", Map.of("a", "loaded"))));
+                assertThat(engine.size().tableBytes()).isGreaterThan(100_000);
+                assertThat(engine.dropGeneration(0)).isTrue();
+                assertThat(engine.size().tableBytes()).isBetween(1L, 20_000L);
+            }
+        }
+    }
 }
