@@ -3,6 +3,7 @@ package dev.sluice.common.command;
 import dev.sluice.common.config.Config;
 import dev.sluice.common.config.ConfigException;
 import dev.sluice.common.config.Option;
+import dev.sluice.common.text.Secrets;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -159,6 +160,6 @@ public final class RemoteCommands {
 
     /** Formats an error reply. */
     public static String error(String text) {
-        return JsonText.indented(Map.of("error", text));
+        return JsonText.indented(Map.of("error", Secrets.redact(text)));
     }
 }

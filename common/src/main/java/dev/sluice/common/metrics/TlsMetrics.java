@@ -20,11 +20,12 @@ public final class TlsMetrics {
         register(metrics, Stream.ofNullable(mode.tls()).toList());
         metrics.gauges(
                 CLIENT_EXPIRY,
-                "Seconds until the certificate of a `user` expires: on an open connection, or the latest within 25 hours.",
+                "Seconds until the certificate of a user expires: on an open connection, or the latest within 25 hours.",
                 () -> Stream.ofNullable(mode.tls())
                         .flatMap(tls -> tls.clients().expiries(Instant.now()).entrySet().stream())
                         .collect(Collectors.toMap(
-                                each -> Map.of("user", each.getKey()), each -> secondsUntil(each.getValue()))));
+                                each -> Map.of("user", each.getKey()), each -> secondsUntil(each.getValue()))),
+                "user");
     }
 
     /** Registers the metrics of a process with several certificates: the earliest expiry, and the sum of the failures. */

@@ -192,7 +192,7 @@ class TlsTest {
             // The client reconnects, and resumes its TLS session.
             for (int attempt = 0; attempt < 3; attempt++) {
                 assertThatThrownBy(() -> send(client, "after"))
-                        .hasMessageContaining(server.address().toString());
+                        .hasMessageContaining("certificate expired at " + expiry);
             }
 
             authority.issueUntil("ann", expiry.plus(Duration.ofDays(30)));

@@ -164,7 +164,8 @@ public final class AppEnvs {
                 .filter(name -> envs.containsKey(name) && !FormatFeature.APP_LIMITS.isIn(format))
                 .findFirst()
                 .map(name -> "app_env '" + name + "' needs format version " + FormatFeature.APP_LIMITS.since()
-                        + ", but the cluster writes " + format + ": finish the upgrade (see cluster_info)");
+                        + ", but the cluster writes " + format
+                        + ": finish the upgrade (see cluster_info), or wait a few seconds if the cluster is new");
     }
 
     /** True if the env cannot be changed after the app is created. */

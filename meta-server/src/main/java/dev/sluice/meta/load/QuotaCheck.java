@@ -43,7 +43,7 @@ final class QuotaCheck {
                 ErrorCode.ERR_DISK_INSUFFICIENT,
                 "app '" + app.name() + "' uses " + usedByCopy * copies + " bytes of its quota of " + quota
                         + ", and the load needs " + setBytes * copies + " more for " + CountFormat.of(copies, "replica")
-                        + ": load less, delete rows and compact the app, lower replica.bulk_load_generations_kept, or ask an operator to raise "
+                        + ": load less, omit --changes-only, delete rows with a client and compact the app, lower replica.bulk_load_generations_kept, or ask an operator to raise "
                         + AppLimits.QUOTA));
     }
 }

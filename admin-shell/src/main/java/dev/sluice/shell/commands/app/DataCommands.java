@@ -22,7 +22,8 @@ import picocli.CommandLine.Parameters;
 
 /** Commands that read and write rows. In keys and values, {@code \xNN} is a byte and {@code \\} a backslash. */
 public final class DataCommands {
-    private static final String ESCAPES = "Keys and values are text. Use \\xNN for a byte and \\\\ for a backslash.";
+    private static final String ESCAPES =
+            "Keys and values are text. Use \\xNN for a byte, \\\\ for a backslash, or \\n, \\r and \\t.";
 
     private DataCommands() {}
 

@@ -26,6 +26,7 @@ import io.netty.handler.flush.FlushConsolidationHandler;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import java.net.InetSocketAddress;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.apache.thrift.TException;
@@ -154,7 +155,10 @@ final class ClientConnection extends ByteToMessageDecoder {
     }
 
     private RpcException failure(String what) {
-        return new RpcException(ErrorCode.ERR_NETWORK_FAILURE, target + ": " + what);
+        String cause = tls != null && Instant.now().isAfter(tls.validUntil())
+                ? "; this process's certificate expired at " + tls.validUntil() + ": renew it"
+                : "";
+        return new RpcException(ErrorCode.ERR_NETWORK_FAILURE, target + ": " + what + cause);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package dev.sluice.common.rpc.server;
 
 import dev.sluice.common.ErrorCode;
+import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.common.rpc.Caller;
 import dev.sluice.common.rpc.LimitExceededException;
 import dev.sluice.common.rpc.Responder;
@@ -14,6 +15,8 @@ import dev.sluice.wire.WireString;
 import dev.sluice.wire.admin.Command;
 import dev.sluice.wire.admin.RecallAppResponse;
 import dev.sluice.wire.admin.StartRestoreRequest;
+import dev.sluice.wire.bulkload.LoadMode;
+import dev.sluice.wire.bulkload.StartBulkLoadRequest;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -76,11 +79,19 @@ record AuditedResponder<R extends TBase<?, ?>>(
     private void log(String outcome, String app) {
         // The leader logs a request that a follower has redirected.
         if (!outcome.equals(ErrorCode.ERR_FORWARD_TO_OTHERS.name())) {
-            String action = request instanceof Command command
-                    ? "remote_command:" + command.getCmd()
-                    : rpc.taskCode().replaceFirst("^RPC_(CM_|SLUICE_)*", "").toLowerCase(Locale.ROOT);
-            AuditLog.add(caller.user(), caller.remote().toString(), action, app, outcome, request.toString());
+            AuditLog.add(caller.user(), caller.remote().toString(), action(), app, outcome, request.toString());
         }
+    }
+
+    private String action() {
+        if (request instanceof Command command) {
+            return "remote_command:" + command.getCmd();
+        }
+        if (request instanceof StartBulkLoadRequest load && rpc.equals(AdminRpcs.START_BULK_LOAD)) {
+            return (load.getMode() == LoadMode.ROLLBACK.getValue() ? "rollback_bulk_load" : "start_bulk_load")
+                    + (load.isDryRun() ? ":dry_run" : "");
+        }
+        return rpc.taskCode().replaceFirst("^RPC_(CM_|SLUICE_)*", "").toLowerCase(Locale.ROOT);
     }
 
     private String app() {
