@@ -217,7 +217,7 @@ groups:
           description: "The error replies name the cause, such as an unavailable partition, a missing app or a missing permission. Repeat a read with redis-cli to see it."
 
       - alert: SluiceClientCertificateExpires
-        expr: min without (instance) (tls_client_certificate_expiry_seconds) < 14 * 86400
+        expr: min by (job, user) (tls_client_certificate_expiry_seconds) < 14 * 86400
         labels: {severity: warning}
         annotations:
           summary: "The TLS certificate of the user {{ $labels.user }} expires in {{ $value | humanizeDuration }}"
