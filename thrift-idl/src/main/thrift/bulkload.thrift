@@ -49,7 +49,7 @@ enum ExportOrder {
 struct ExportCheck {
     1: bool ifNewer;                 // only a NEWER export is loaded. An older server would skip this, so it needs format version 8
     2: string content = "";          // identifies the rows; empty: the set's manifests do, if the meta leader reads them
-    3: i64 expiresAtMs;              // when the last row expires; 0 if never or unknown
+    3: i64 expiresAtMs;              // when the first relative TTL ends, or else the last row expires; 0 if never or unknown
     4: optional string snapshot;     // of a lake table, for the load history
     5: optional i64 writtenAtMs;     // when the input's files were written, if that is known
     6: optional list<string> aliases; // earlier values of content for the same rows, such as before a compaction

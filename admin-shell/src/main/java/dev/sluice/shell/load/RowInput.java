@@ -61,6 +61,11 @@ final class RowInput implements LoadInput {
         this.rowOptions = rowOptions;
         this.terminal = terminal;
         this.rows = arguments.open(input);
+        // The same file has other rows below another name=value directory, or if the input starts below that directory.
+        for (String value : RowReaders.valuesInPaths(rows)) {
+            fingerprint.add(value);
+            rowOptions.add(value);
+        }
         List<Path> files = RowReaders.filesOf(rows);
         // /dev/stdin may be a regular file, but reading it twice can move the offset of the build.
         boolean isStream = input.paths().contains(RowReaders.STANDARD_INPUT)

@@ -10,16 +10,20 @@ import dev.sluice.common.data.StoredValue;
  * How long a set that a run has built stands for its input. Times are Unix time, and 0 means never.
  *
  * @param staleAtMs from then on a rerun loads again: half of the shortest relative TTL has passed, or all rows have expired
- * @param expiresAtMs when the last row expires
+ * @param expiresAtMs from then on the set is no longer served: a relative TTL has ended, which another load would renew, or all rows have expired
  */
 record SetValidity(long staleAtMs, long expiresAtMs) {
     static final SetValidity UNLIMITED = new SetValidity(0, 0);
 
     /** @param shortestTtlSeconds 0 if no row has a relative TTL */
     static SetValidity of(BuildResult set, long buildStartMs, long shortestTtlSeconds) {
-        long expiresAtMs = lastExpiryMs(set);
+        if (shortestTtlSeconds == 0) {
+            long lastMs = lastExpiryMs(set);
+            return new SetValidity(lastMs, lastMs);
+        }
+        // Rows store their expiry in whole seconds.
         return new SetValidity(
-                shortestTtlSeconds == 0 ? expiresAtMs : buildStartMs + shortestTtlSeconds * 1000 / 2, expiresAtMs);
+                buildStartMs + shortestTtlSeconds * 1000 / 2, (buildStartMs / 1000 + shortestTtlSeconds) * 1000);
     }
 
     private static long lastExpiryMs(BuildResult set) {

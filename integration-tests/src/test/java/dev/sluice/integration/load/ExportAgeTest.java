@@ -1,8 +1,10 @@
 package dev.sluice.integration.load;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.sluice.bulkload.load.Export;
 import dev.sluice.client.ScanOptions;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,7 +13,10 @@ import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -171,6 +176,110 @@ class ExportAgeTest extends LoadCommandFixture {
         await().until(() -> client.table(app).count(ScanOptions.all()).join() == 0);
 
         assertThat(load(arguments).loadId()).isGreaterThan(first);
+    }
+
+    @Test
+    void anExportIsNoLongerServedOnceARelativeTtlHasEnded() throws IOException {
+        String file = write("ttl.csv", "hash_key,value,ttl\nshort,a,1\nlong,b,3600\nnever,c,\n");
+        String[] arguments = {file, "--mode=replace", asOf(1), "--if-newer", "-p", "1"};
+        long first = load(arguments).loadId();
+        await().until(() -> client.table(app).count(ScanOptions.all()).join() == 2);
+
+        assertThat(load(arguments).loadId()).isGreaterThan(first);
+    }
+
+    @Test
+    void anExportStaysServedWhileAnotherLoadWouldGiveTheSameRows() throws IOException {
+        String fixed = write(
+                "fixed.csv",
+                "hash_key,value,sluice_expire_at\ngone,a," + started.minusSeconds(60) + "\nlive,b,"
+                        + started.plusSeconds(3600));
+        for (String result : List.of("loaded", "already_served")) {
+            assertThat(nightly(fixed, 2, "-p=1").result()).isEqualTo(result);
+        }
+        for (String result : List.of("loaded", "already_served")) {
+            assertThat(nightly(exportWithTtl(3600), 1).result()).isEqualTo(result);
+        }
+    }
+
+    @Test
+    void aFileHasOtherRowsBelowAnotherDirectory() throws IOException {
+        write("users/status=active/part.csv", "id,name\n1,Ada\n");
+        String[] table = {"--hash-key=id", "--fields=*", "-p=1"};
+        Path users = directory.resolve("users");
+        nightly(users.toString(), 48, table).exits(0);
+        Path moved = Files.move(users, directory.resolve("day=2"));
+        assertThat(nightly(moved.toString(), 24, table).result()).isEqualTo("already_served");
+
+        Files.move(moved.resolve("status=active"), moved.resolve("status=blocked"));
+
+        assertThat(nightly(moved.toString(), 48, table).exits(4).err()).contains("different content");
+        assertThat(nightly(moved.toString(), 24, table).result()).isEqualTo("loaded");
+        assertThat(status()).contains("blocked");
+
+        // Nothing shows that this is more than a stale copy of the first export, until a file is written.
+        Files.move(moved.resolve("status=blocked"), moved.resolve("status=active"));
+        nightly(moved.toString(), 0, table).exits(4);
+        Files.setLastModifiedTime(moved.resolve("status=active/part.csv"), FileTime.from(Instant.now()));
+        assertThat(nightly(moved.toString(), 0, table).result()).isEqualTo("loaded");
+        assertThat(status()).contains("active");
+    }
+
+    @Test
+    void aRerunDoesNotAttachToTheSameFilesWithOtherDirectoryColumns() throws IOException {
+        Path file = Path.of(write("users/status=active/part.csv", "id,name\n1,Ada\n"));
+        load(file.toString(), "--hash-key=id", "--fields=*", "-p=1").exits(0);
+        forgetReport();
+
+        load(directory.resolve("users").toString(), "--hash-key=id", "--fields=*")
+                .exits(0);
+
+        assertThat(status()).contains("active");
+    }
+
+    /** The id is what release 0.6.0 has stored for this input. */
+    @Test
+    void aDirectoryThatGivesNoValueIsNoPartOfTheContent() throws IOException {
+        write("users/day=1/part.csv", "id,name\n1,Ada\n");
+        Path users = directory.resolve("users");
+        nightly(users.toString(), 48, "--hash-key=id", "--fields=name", "-p=1").exits(0);
+        int appId = client.admin().app(app).getAppId();
+        Export served = onebox.metaState(0).loadHistoryOf(appId).servedExports().base();
+        assertThat(Objects.requireNonNull(served).content()).isEqualTo("56-557e1ea2002d517a/22-56c8e9e8cfb722e4");
+
+        Files.move(users.resolve("day=1"), users.resolve("day=2"));
+
+        assertThat(nightly(users.toString(), 24, "--hash-key=id", "--fields=name")
+                        .result())
+                .isEqualTo("already_served");
+    }
+
+    @Test
+    void aNegatedOptionIsOtherContent() throws IOException {
+        String file = write("quoted.csv", "hash_key,value\nkey,\"a\"\n");
+        nightly(file, 1, "--quotes", "-p=1").exits(0);
+
+        assertThat(nightly(file, 1, "--no-quotes").exits(4).err()).contains("different content");
+    }
+
+    private Run nightly(String input, int hoursAgo, String... options) {
+        return load(Stream.concat(Stream.of(input, "--mode=replace", asOf(hoursAgo), "--if-newer"), Stream.of(options))
+                .toArray(String[]::new));
+    }
+
+    private String write(String name, String text) throws IOException {
+        Path file = directory.resolve(name);
+        Files.createDirectories(Objects.requireNonNull(file.getParent()));
+        return Files.setLastModifiedTime(
+                        Files.writeString(file, text), FileTime.from(started.minus(Duration.ofDays(3))))
+                .toString();
+    }
+
+    private Optional<String> status() {
+        return client.table(app)
+                .get("1".getBytes(UTF_8), "status".getBytes(UTF_8))
+                .join()
+                .map(bytes -> new String(bytes, UTF_8));
     }
 
     @Test

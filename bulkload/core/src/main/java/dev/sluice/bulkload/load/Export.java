@@ -10,7 +10,7 @@ import java.util.UUID;
  *
  * @param asOfMs Unix time
  * @param content identifies the rows; empty if unknown
- * @param expiresAtMs the Unix time at which the last row expires; 0 if never or unknown
+ * @param expiresAtMs the Unix time at which the first relative TTL ends, or else the last row expires; 0 if never or unknown
  */
 public record Export(long asOfMs, String content, long expiresAtMs) {
     public static final int CONTENT_CHARACTERS_MAX = 128;

@@ -353,6 +353,21 @@ final class InputFiles implements BlockSource {
         return inputs.stream().flatMap(input -> input.pieces().stream()).toList();
     }
 
+    /** The result of {@link RowReaders#valuesInPaths}. Clusters store its checksum. */
+    List<String> valuesInPaths() throws IOException {
+        List<String> values = new ArrayList<>();
+        for (int i = 0; table == null && i < inputs.size(); i++) {
+            Input input = inputs.get(i);
+            DirectoryColumns all =
+                    DirectoryColumns.of(input.given(), input.pieces().get(0));
+            for (DirectoryColumns.Column column : all.selectedBy(columns()).columns()) {
+                values.add(i + " " + column.name());
+                values.add(column.value() == null ? "" : "=" + column.value());
+            }
+        }
+        return values;
+    }
+
     @Override
     public long bytesTotal() {
         return bytesTotal;

@@ -104,6 +104,11 @@ public final class RowReaders {
         return ((InputFiles) rows).files();
     }
 
+    /** Identifies the values that the rows of a source of {@link #openAll} may take from its paths; empty if the files' bytes have them all. */
+    public static List<String> valuesInPaths(RowSource rows) throws IOException {
+        return ((InputFiles) rows).valuesInPaths();
+    }
+
     /** Returns the warnings of a source of {@link #openAll}, and those that depend on the result of its build. */
     public static List<String> warnings(RowSource rows, BuildResult result, long nowWallMs) {
         List<String> warnings = new ArrayList<>(rows.warnings(nowWallMs));

@@ -3,6 +3,8 @@ package dev.sluice.bulkload.input.column;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.sluice.bulkload.build.CellEncoding;
+import dev.sluice.bulkload.build.Columns;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -79,6 +81,21 @@ public record DirectoryColumns(List<Column> columns) {
                 : new DirectoryColumns(columns.stream()
                         .filter(column -> fileColumns.stream().noneMatch(column.name::equalsIgnoreCase))
                         .toList());
+    }
+
+    /** Keeps the columns that the options may select. Only a file's content tells which column a number selects. */
+    public DirectoryColumns selectedBy(Columns options) {
+        List<String> names = new ArrayList<>(options.hashKeyParts());
+        names.addAll(options.listedFields());
+        names.addAll(List.of(options.hashKey(), options.sortKey(), options.value(), options.delete()));
+        names.addAll(List.of(options.ttlSeconds(), options.expireAt(), CellEncoding.COLUMN));
+        boolean maySelectAny = options.hasAllFields()
+                || options.value().equals(Columns.WHOLE_ROW)
+                || names.stream().anyMatch(ColumnIndexes::isNumber);
+        return new DirectoryColumns(columns.stream()
+                .filter(column ->
+                        maySelectAny || names.stream().anyMatch(name -> ColumnName.isSimilar(name, column.name)))
+                .toList());
     }
 
     public boolean isEmpty() {
