@@ -130,7 +130,7 @@ final class SizeGuardTest extends LoadLeaderFixture {
         replay(new ClusterRecord.FormatRaised(FormatFeature.LIVE_ROW_COUNTS.since()));
         writeRows(rows);
         send(request);
-        await().until(() -> directive(0) != null);
+        await().until(() -> load().isPinned());
         assertThat(load().liveRows()).isEqualTo(new LiveRowCount(rows, List.of()));
         LiveRowCount live = new LiveRowCount(rows, List.of(new LiveRowCount.Drop(2, left)));
         replay(new LoadRecord.LoadChanged(1, load().loadId(), new LoadChange.LiveRowsCounted(live)));
