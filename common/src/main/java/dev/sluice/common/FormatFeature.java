@@ -98,6 +98,8 @@ public enum FormatFeature {
     CLUSTER_OPTIONS(10),
     /** Clients delete whole entities, and guard their writes against a {@code replace} that has no as-of time. */
     ENTITY_WRITES(10),
+    /** The meta state records that the input of a loaded table declared no columns. */
+    SCHEMALESS_TABLES(11),
     ;
 
     private final int since;

@@ -36,6 +36,11 @@ record FingerprintedRows(RowSource rows, Fingerprint fingerprint) implements Row
     }
 
     @Override
+    public boolean isSchemaless() {
+        return rows.isSchemaless();
+    }
+
+    @Override
     public long line() {
         return rows.line();
     }

@@ -20,6 +20,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 /** What keeps an empty, outdated or broken table from taking the place of the served one. */
@@ -126,6 +128,46 @@ class TableGuardsTest extends LoadCommandFixture {
         into(app, table(FULL)).exits(0);
         into(app, table(FAILED_JOIN), REPLACE).exits(3);
         into(app, csv("id,a", 200, id -> "1"), REPLACE).exits(0);
+    }
+
+    @Test
+    void aColumnThatJsonOmitsCountsAsEmpty() throws IOException {
+        into(app, json("a", "b", "c", "d"), REPLACE, "-p=2", "--fields=*").exits(0);
+        assertThat(into(app, json("a"), REPLACE, "--fields=*").exits(3).err()).contains("800 to 200", "--fields");
+        String lacking = json("a", "b", "c");
+        into(app, lacking, REPLACE, "--fields=*", "--dry-run").exits(0);
+
+        client.admin().setAppEnvs(app, Map.of("bulk_load.min_column_percent", "50"));
+        assertThat(into(app, lacking, REPLACE, "--fields=*", "--changes-only")
+                        .exits(3)
+                        .err())
+                .contains("d (200 to 0)", "--fields");
+        assertThat(into(app, lacking, REPLACE, "--fields=*", "--dry-run").err()).contains("d (200 to 0)");
+        into(app, setOf(lacking, 3), REPLACE).exits(3);
+        setOf(lacking, 2);
+        assertThat(shell(1, "start_bulk_load -w -m replace -c onebox -p local_service -a " + app + " -r " + directory))
+                .contains("d (200 to 0)");
+
+        into(app, lacking, REPLACE, "--fields=a,b,c").exits(0);
+        into(app, csv("id,a,b", 200, id -> "1,2"), REPLACE).exits(0);
+    }
+
+    /** After a merge, only the primaries can count the new app's values. */
+    @ParameterizedTest
+    @ValueSource(strings = {REPLACE, "--mode=merge"})
+    void aRenameTellsADroppedColumnFromAnEmptyOne(String mode) throws IOException {
+        into(app, table(FULL), REPLACE, "-p=1", "--env=bulk_load.min_column_percent=50")
+                .exits(0);
+        into(next, json("a", "b", "c"), mode, "-p=1", "--fields=*").exits(0);
+        assertThat(rename(1)).contains("d (200 to 0)", "--fields");
+        into(next, csv("id,a", 1, id -> "patched")).exits(0);
+        assertThat(rename(1)).contains("d (200 to 0)");
+
+        into(next, csv("id,a,b,c,d", 200, id -> ONE_COLLAPSED), mode).exits(0);
+        assertThat(rename(1)).contains("d (200 to 0)").doesNotContain("--fields");
+
+        into(next, csv("id,a,b,c", 200, id -> "1,2,3"), mode).exits(0);
+        rename(0);
     }
 
     @Test
@@ -253,10 +295,14 @@ class TableGuardsTest extends LoadCommandFixture {
     }
 
     private String set(String values, int partitions) throws IOException {
+        return setOf(table(values), partitions);
+    }
+
+    private String setOf(String input, int partitions) {
         fileset(
                 0,
                 "build",
-                table(values),
+                input,
                 "--hash-key=id",
                 "--fields=*",
                 "--root=" + directory,
@@ -296,8 +342,19 @@ class TableGuardsTest extends LoadCommandFixture {
         return Files.writeString(directory.resolve("table.csv"), text).toString();
     }
 
+    private String json(String... columns) throws IOException {
+        String fields = Stream.of(columns).map(name -> ",\"" + name + "\":1").collect(Collectors.joining());
+        String text = IntStream.range(0, 200)
+                .mapToObj(id -> "{\"id\":" + id + fields + "}\n")
+                .collect(Collectors.joining());
+        return Files.writeString(directory.resolve("table.jsonl"), text).toString();
+    }
+
     private Run into(String name, String input, String... options) {
         String[] arguments = with(options, input, "--app=" + name, "--root=" + root());
+        if (input.endsWith(".jsonl")) {
+            return run(onebox, with(arguments, "--hash-key=id"));
+        }
         return run(onebox, input.endsWith(".csv") ? with(arguments, "--hash-key=id", "--fields=*") : arguments);
     }
 

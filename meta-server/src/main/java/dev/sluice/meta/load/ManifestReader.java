@@ -306,7 +306,8 @@ final class ManifestReader implements AutoCloseable {
                 manifest.rows().isPresent() ? manifest.rows().getAsLong() : null,
                 manifest.table()
                         .map(table -> TableSize.counted(table.entities(), table.fields())
-                                .withValues(table.values()))
+                                .withValues(table.values())
+                                .withSchemaless(table.isSchemaless()))
                         .orElse(null));
     }
 

@@ -3,6 +3,7 @@ package dev.sluice.meta.load;
 import dev.sluice.bulkload.fileset.ColumnCounts;
 import dev.sluice.bulkload.load.LoadError;
 import dev.sluice.bulkload.load.LoadPlan;
+import dev.sluice.bulkload.load.app.AppLoad;
 import dev.sluice.bulkload.load.app.SetSize;
 import dev.sluice.bulkload.load.app.TableSize;
 import dev.sluice.common.ErrorCode;
@@ -27,6 +28,9 @@ public final class SizeGuard {
     private static final String MEASURED = "that the app's primaries estimate";
 
     private static final String LOADED = "that were loaded into the app";
+
+    private static final String HOW_TO_DROP =
+            ". The rows have no declared schema, so a missing column counts as empty: to drop a column on purpose, load them with --fields and a list of the remaining columns";
 
     private final SetSize set;
     private final @Nullable TableSize table;
@@ -106,7 +110,28 @@ public final class SizeGuard {
         return findLoaded(state, app, now)
                 .filter(size -> !needsColumns || size.countsValues())
                 .map(CompletableFuture::completedFuture)
-                .orElseGet(() -> AppMeasurement.start(state.partitionsOf(app.id()), nodes));
+                .orElseGet(() -> AppMeasurement.start(state.partitionsOf(app.id()), nodes)
+                        .thenApply(measured -> withSchemaOfLastLoad(measured, state, app)));
+    }
+
+    /** Primaries see only the columns that have values. Any others are known only if the app's last load declared the whole table. */
+    private static SetSize withSchemaOfLastLoad(SetSize measured, MetaState state, App app) {
+        TableSize table = measured.table();
+        if (table == null) {
+            return measured;
+        }
+        TableSize known = state.loads()
+                .find(app.id())
+                .filter(load -> load.phase().isPublished())
+                .flatMap(AppLoad::setSize)
+                .map(SetSize::table)
+                .filter(last -> last.values().keySet().containsAll(table.fields()))
+                .map(last -> table.withValues(table.columnsAt(0)
+                                .withEmpty(last.values().keySet())
+                                .values())
+                        .withSchemaless(last.isSchemaless()))
+                .orElse(table.withSchemaless(true));
+        return new SetSize(measured.rows(), measured.bytes(), null, known);
     }
 
     /** A set without live rows says nothing about the rows that were written after it. */
@@ -147,7 +172,9 @@ public final class SizeGuard {
             return new Verdict(rejection, Optional.empty());
         }
         ColumnCounts served = whole.table().columnsAt(now);
-        ColumnCounts found = table.columnsAt(now);
+        ColumnCounts named = table.columnsAt(now);
+        ColumnCounts found = table.isSchemaless() ? named.withEmpty(served.common()) : named;
+        String advice = found.values().equals(named.values()) ? "" : HOW_TO_DROP;
         // A strict minimum for the entities must not turn the loss of one column into a rejection.
         int valuesPercent = Math.min(percent, ColumnCounts.MOST_PERCENT);
         Optional<String> loss = table.values().isEmpty() && set.rows() != null
@@ -158,13 +185,13 @@ public final class SizeGuard {
                         + LoadEnvs.MIN_COLUMN_PERCENT + ")");
         Optional<String> vanished = table.findLostFields(whole.table().fields());
         return new Verdict(
-                loss.or(() -> collapse).map(this::reject),
+                loss.or(() -> collapse).map(lack -> reject(lack, advice)),
                 Stream.concat(vanished.stream(), found.findWarning(served).stream())
                         .reduce((one, other) -> one + "; " + other));
     }
 
-    private LoadError reject(String lack) {
-        return new LoadError(ErrorCode.ERR_INVALID_DATA, message.apply(lack));
+    private LoadError reject(String lack, String advice) {
+        return new LoadError(ErrorCode.ERR_INVALID_DATA, message.apply(lack) + advice);
     }
 
     /** Clients' writes do not count, and each row beyond the loaded ones may have added an entity. */
@@ -188,7 +215,7 @@ public final class SizeGuard {
     }
 
     private Optional<LoadError> compare(SetSize whole, String origin) {
-        return findShortfall(whole).map(shortfall -> reject(shortfall + " " + origin));
+        return findShortfall(whole).map(shortfall -> reject(shortfall + " " + origin, ""));
     }
 
     private Optional<String> findShortfall(SetSize whole) {

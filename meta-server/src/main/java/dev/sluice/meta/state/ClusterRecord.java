@@ -57,6 +57,11 @@ public sealed interface ClusterRecord extends MetaRecord {
             implements ClusterRecord {
         @Override
         public int since() {
+            if (sizes.known().stream()
+                    .map(made -> made.size().table())
+                    .anyMatch(table -> table != null && table.isSchemaless())) {
+                return FormatFeature.SCHEMALESS_TABLES.since();
+            }
             if (history.succession() != null
                     || history.loads().stream()
                             .anyMatch(load -> load.origin().since() == FormatFeature.ROW_LINEAGE.since())

@@ -359,7 +359,19 @@ class JournalEntryTest {
             new ClusterRecord.HistoryRestored(
                     new LoadHistory(1001, List.of(), DataTimes.NONE, 0, new LoadHistory.Succession(7, 9980, 9970)),
                     GenerationSizes.NONE,
-                    AppCheckpoints.none(1001)));
+                    AppCheckpoints.none(1001)),
+            new LoadRecord.LoadChanged(
+                    1001,
+                    9960,
+                    new LoadChange.SomeManifestsPinned(
+                            0,
+                            List.of(new ManifestPin(
+                                    "d",
+                                    1,
+                                    600,
+                                    true,
+                                    5L,
+                                    TableSize.counted(3, List.of("city")).withSchemaless(true))))));
 
     @Test
     void everyRecordIsReadBackAsItWasWritten() {
@@ -402,6 +414,10 @@ class JournalEntryTest {
         Set<String> ofTheSixth =
                 Set.of("CheckpointPaused", "ScheduleSet", "CheckpointsMarkedForDeletion", "CheckpointsDeleted");
         for (MetaRecord record : ONE_OF_EACH) {
+            if (record.toString().contains("isSchemaless=true")) {
+                assertThat(new JournalEntry(1, 1, List.of(record)).format()).isEqualTo(11);
+                continue;
+            }
             if (record.toString()
                     .matches(
                             ".*(city=3|NodeMoved|OptionSet|LoadedExport|Succession|writesEndMs=9970|isOfCheckpoint=true|hasGuardedWrites=true).*")) {

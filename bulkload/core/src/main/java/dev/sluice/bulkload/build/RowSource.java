@@ -24,6 +24,14 @@ public interface RowSource extends AutoCloseable {
         return Optional.empty();
     }
 
+    /**
+     * True if the records name their own fields, as in JSON, so that a column without values may not appear at all. Complete after the last
+     * row. A wrapper must forward this method.
+     */
+    default boolean isSchemaless() {
+        return false;
+    }
+
     /** False if the order of the rows means nothing, so that no row of a duplicate key is the last. A wrapper must forward this method. */
     default boolean isOrdered() {
         return true;

@@ -311,7 +311,8 @@ public final class FileSetResharder {
                     all.fields(),
                     all.nullFields(),
                     all.hasEntityTombstones() && count > 0,
-                    counter.counts(all.values().keySet()))));
+                    counter.counts(all.values().keySet()),
+                    all.isSchemaless())));
             reportRows();
         }
 

@@ -51,6 +51,13 @@ public record ColumnCounts(long entities, Map<String, Long> values) {
         return scaled;
     }
 
+    /** Adds the given columns without values, unless they have a count. A name beyond the recorded ones stays unknown. */
+    public ColumnCounts withEmpty(Collection<String> columns) {
+        Map<String, Long> all = new HashMap<>(values);
+        columns.forEach(name -> all.putIfAbsent(name, 0L));
+        return new ColumnCounts(entities, first(all));
+    }
+
     /** Describes the loss if the remaining columns together keep less than the percentage of their values. */
     public Optional<String> findTableLoss(ColumnCounts served, int percent) {
         long kept = shared(served).mapToLong(this::valuesOf).reduce(0, ColumnCounts::sum);

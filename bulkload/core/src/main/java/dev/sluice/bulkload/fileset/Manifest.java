@@ -144,7 +144,8 @@ public record Manifest(
                 tombstones,
                 hasDeletes,
                 isChangesOnly,
-                table.filter(TableFacts::deletesEntities).map(facts -> facts.withValues(Map.of())));
+                table.filter(TableFacts::deletesEntities)
+                        .map(facts -> facts.withValues(Map.of()).withSchemaless(false)));
     }
 
     /** Whether the layers have {@link Layer#keys}. */

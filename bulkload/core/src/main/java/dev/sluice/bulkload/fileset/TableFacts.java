@@ -17,6 +17,7 @@ import java.util.stream.Stream;
  * @param nullFields likewise, the fields that a null removes from some entity
  * @param hasEntityTombstones the deletes of entities have the form of format version 10, which earlier releases would not apply
  * @param values the number of values in each of the first columns: 0 if it has only nulls. Empty if the set does not record them
+ * @param isSchemaless the input declared no columns, so a column that {@code values} lacks may have had only nulls
  */
 public record TableFacts(
         long entities,
@@ -24,7 +25,8 @@ public record TableFacts(
         List<String> fields,
         List<String> nullFields,
         boolean hasEntityTombstones,
-        Map<String, Long> values) {
+        Map<String, Long> values,
+        boolean isSchemaless) {
     /** Some JSON has names without bound. */
     public static final int NAMES_MAX = 1000;
 
@@ -38,7 +40,23 @@ public record TableFacts(
 
     /** Returns a copy with the given number of values in each column. */
     public TableFacts withValues(Map<String, Long> counts) {
-        return new TableFacts(entities, deletesEntities, fields, nullFields, hasEntityTombstones, counts);
+        return new TableFacts(entities, deletesEntities, fields, nullFields, hasEntityTombstones, counts, isSchemaless);
+    }
+
+    /** Returns a copy with the given {@link #isSchemaless}. */
+    public TableFacts withSchemaless(boolean lacksSchema) {
+        return new TableFacts(entities, deletesEntities, fields, nullFields, hasEntityTombstones, values, lacksSchema);
+    }
+
+    /** Creates the facts of a table with declared columns. */
+    public TableFacts(
+            long entities,
+            boolean deletesEntities,
+            List<String> fields,
+            List<String> nullFields,
+            boolean hasEntityTombstones,
+            Map<String, Long> values) {
+        this(entities, deletesEntities, fields, nullFields, hasEntityTombstones, values, false);
     }
 
     /** Creates the facts of a set of format version 9. */
@@ -74,7 +92,8 @@ public record TableFacts(
                 Stream.concat(fields.stream(), other.fields.stream()).toList(),
                 Stream.concat(nullFields.stream(), other.nullFields.stream()).toList(),
                 hasEntityTombstones || other.hasEntityTombstones,
-                ColumnCounts.combine(Stream.of(values, other.values), ColumnCounts::sum));
+                ColumnCounts.combine(Stream.of(values, other.values), ColumnCounts::sum),
+                isSchemaless || other.isSchemaless);
     }
 
     /** Returns a warning if some fields of the table that this one replaces have no value here. */
@@ -111,7 +130,8 @@ public record TableFacts(
                 json.textsOr("fields", NAMES_MAX),
                 json.textsOr("null_fields", NAMES_MAX),
                 json.intOr("deletes_entities", 0) == 2,
-                json.countsOr("values", NAMES_MAX)));
+                json.countsOr("values", NAMES_MAX),
+                json.intOr("schemaless", 0) > 0));
     }
 
     void write(JsonGenerator json) throws IOException {
@@ -129,6 +149,9 @@ public record TableFacts(
                 json.writeNumberField(column.getKey(), column.getValue());
             }
             json.writeEndObject();
+        }
+        if (isSchemaless) {
+            json.writeNumberField("schemaless", 1);
         }
     }
 }

@@ -363,7 +363,8 @@ public final class FileSetBuilder {
             meter.onPhase(Phase.WRITING);
             Optional<Set<String>> names = rows.fieldNames();
             BuildResult result = writeAll(
-                    names.isEmpty() ? null : DeleteRule.of(names.get(), rules.deletesNulls, rules.hasEntityTombstones));
+                    names.isEmpty() ? null : DeleteRule.of(names.get(), rules.deletesNulls, rules.hasEntityTombstones),
+                    rows.isSchemaless());
             sorter.requireSameFiles();
             duplicateKeys.requireNone();
             set.commit(signedInfo(result.manifests()), result.manifests());
@@ -488,7 +489,8 @@ public final class FileSetBuilder {
         }
 
         /** @param deletes null unless the rows are entities */
-        private BuildResult writeAll(@Nullable DeleteRule deletes) throws IOException, StoppedException {
+        private BuildResult writeAll(@Nullable DeleteRule deletes, boolean isSchemaless)
+                throws IOException, StoppedException {
             String buildName = BuildName.of(options.nowWallMs());
 
             ChangesWriter changes = new ChangesWriter(
@@ -520,7 +522,11 @@ public final class FileSetBuilder {
                     duplicates,
                     badRows,
                     firstBadRows,
-                    written.stream().map(PartitionWriter.Written::manifest).toList(),
+                    written.stream()
+                            .map(PartitionWriter.Written::manifest)
+                            .map(manifest -> manifest.withTable(
+                                    manifest.table().map(table -> table.withSchemaless(isSchemaless))))
+                            .toList(),
                     changes.reusedBytes(),
                     changes.fullReason());
         }

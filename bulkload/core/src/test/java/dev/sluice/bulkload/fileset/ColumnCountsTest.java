@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 final class ColumnCountsTest {
@@ -30,12 +32,26 @@ final class ColumnCountsTest {
                 .contains("3000 to 1005", "[b (1000 to 5), c (1000 to 0)]");
     }
 
+    @Test
+    void aMissingColumnIsEmptyOnlyIfItWouldHaveBeenRecorded() {
+        assertThat(new ColumnCounts(1_000, Map.of("a", 1_000L, "c", 1_000L))
+                        .withEmpty(SERVED.common())
+                        .findCollapsed(SERVED, 1))
+                .contains("[b (1000 to 0)]");
+
+        Map<String, Long> wide =
+                IntStream.range(0, TableFacts.NAMES_MAX).boxed().collect(Collectors.toMap(i -> "A" + i, i -> 1L));
+        assertThat(new ColumnCounts(1_000, wide).withEmpty(SERVED.common()).findCollapsed(SERVED, 1))
+                .isEmpty();
+    }
+
     /** Earlier releases compute the digest from the fields that they know. */
     @Test
     void countsAreStoredButNotDigested() throws Exception {
         TableFacts facts = new TableFacts(1_000, true, List.of("a"), List.of());
         Manifest plain = new Manifest(List.of()).withTable(Optional.of(facts));
-        Manifest counted = plain.withTable(Optional.of(facts.withValues(SERVED.values())));
+        Manifest counted =
+                plain.withTable(Optional.of(facts.withValues(SERVED.values()).withSchemaless(true)));
         assertThat(Manifest.parse("manifest", counted.toJson())).isEqualTo(counted);
         assertThat(counted.digest()).isEqualTo(plain.digest());
     }

@@ -53,6 +53,11 @@ public final class InputFiles implements BlockSource {
     }
 
     @Override
+    public boolean isSchemaless() {
+        return delegate.isSchemaless();
+    }
+
+    @Override
     public long line() {
         return delegate.line();
     }

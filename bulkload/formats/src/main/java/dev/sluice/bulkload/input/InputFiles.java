@@ -279,6 +279,11 @@ final class InputFiles implements BlockSource {
     }
 
     @Override
+    public boolean isSchemaless() {
+        return findings.isSchemaless();
+    }
+
+    @Override
     public long line() {
         return current == null ? 0 : current.line();
     }

@@ -30,6 +30,9 @@ public sealed interface LoadChange {
     }
 
     private static int sinceOf(List<ManifestPin> pins, int withoutRows) {
+        if (pins.stream().anyMatch(pin -> pin.table() != null && pin.table().isSchemaless())) {
+            return FormatFeature.SCHEMALESS_TABLES.since();
+        }
         if (pins.stream()
                 .anyMatch(pin -> pin.table() != null && !pin.table().values().isEmpty())) {
             return FormatFeature.COLUMN_COUNTS.since();

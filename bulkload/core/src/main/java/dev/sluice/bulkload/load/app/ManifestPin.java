@@ -36,6 +36,9 @@ public record ManifestPin(
     ManifestPin inFormat(int format) {
         TableSize known =
                 table == null || FormatFeature.COLUMN_COUNTS.isIn(format) ? table : table.withValues(Map.of());
+        if (known != null && !FormatFeature.SCHEMALESS_TABLES.isIn(format)) {
+            known = known.withSchemaless(false);
+        }
         return new ManifestPin(
                 digest,
                 files,

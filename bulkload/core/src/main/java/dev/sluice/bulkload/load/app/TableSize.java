@@ -15,18 +15,20 @@ import org.jspecify.annotations.Nullable;
  *
  * @param fields as {@link TableFacts#fields}
  * @param values as {@link TableFacts#values}, of the entities that were counted; empty before format version 10
+ * @param isSchemaless as {@link TableFacts#isSchemaless}; not stored before format version 11
  */
 public record TableSize(
         LiveRowCount entities,
         List<String> fields,
-        @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<String, Long> values) {
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<String, Long> values,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean isSchemaless) {
     public TableSize {
         fields = TableFacts.firstNames(fields.stream());
         values = ColumnCounts.first(Objects.requireNonNullElse(values, Map.of()));
     }
 
     public static TableSize counted(long entities, List<String> fields) {
-        return new TableSize(new LiveRowCount(entities, List.of()), fields, Map.of());
+        return new TableSize(new LiveRowCount(entities, List.of()), fields, Map.of(), false);
     }
 
     /** Null unless every partition with files belongs to a table. */
@@ -39,11 +41,16 @@ public record TableSize(
         return new TableSize(
                 LiveRowCount.sum(parts.stream().map(TableSize::entities).toList()),
                 TableFacts.firstNames(parts.stream().flatMap(part -> part.fields.stream())),
-                ColumnCounts.combine(parts.stream().map(TableSize::values), ColumnCounts::sum));
+                ColumnCounts.combine(parts.stream().map(TableSize::values), ColumnCounts::sum),
+                parts.stream().anyMatch(TableSize::isSchemaless));
     }
 
     public TableSize withColumns(List<String> names, Map<String, Long> counts) {
-        return new TableSize(entities, names, counts);
+        return new TableSize(entities, names, counts, isSchemaless);
+    }
+
+    public TableSize withSchemaless(boolean lacksSchema) {
+        return new TableSize(entities, fields, values, lacksSchema);
     }
 
     public TableSize withValues(Map<String, Long> counts) {
@@ -75,7 +82,8 @@ public record TableSize(
                                 .map(drop -> new LiveRowCount.Drop(drop.time(), Math.round(drop.left() * share)))
                                 .toList()),
                 fields,
-                ColumnCounts.scale(values, (double) live.counted() / Math.max(1, rows)));
+                ColumnCounts.scale(values, (double) live.counted() / Math.max(1, rows)),
+                isSchemaless);
     }
 
     TableSize atLeast(TableSize other) {
@@ -83,6 +91,7 @@ public record TableSize(
                 entities.atLeast(other.entities),
                 Stream.concat(fields.stream(), other.fields.stream()).toList(),
                 // The counts of a merge must not stand for an uncounted table.
-                values.isEmpty() ? values : ColumnCounts.combine(Stream.of(values, other.values), Math::max));
+                values.isEmpty() ? values : ColumnCounts.combine(Stream.of(values, other.values), Math::max),
+                isSchemaless);
     }
 }

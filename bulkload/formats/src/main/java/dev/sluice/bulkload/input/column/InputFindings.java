@@ -23,6 +23,7 @@ public final class InputFindings {
     private final Columns columns;
     private final ColumnBindings bindings;
     private final SurprisingKeys keys = new SurprisingKeys();
+    private volatile boolean hasFileWithoutSchema;
 
     public InputFindings(Columns columns) {
         this.columns = columns;
@@ -71,6 +72,15 @@ public final class InputFindings {
     /** The result of {@link dev.sluice.bulkload.build.RowSource#fieldNames}. */
     public Optional<Set<String>> fieldNames() {
         return columns.fields().isEmpty() ? Optional.empty() : Optional.of(Set.copyOf(fieldNames));
+    }
+
+    public void onFileWithoutSchema() {
+        hasFileWithoutSchema = true;
+    }
+
+    /** The result of {@link dev.sluice.bulkload.build.RowSource#isSchemaless}. A list of fields declares the columns. */
+    public boolean isSchemaless() {
+        return hasFileWithoutSchema && columns.hasAllFields();
     }
 
     public void requireExpectedFields(ExpiryParser rows) throws IOException {

@@ -95,6 +95,7 @@ public final class JsonRows implements BlockSource {
         paths.add(CellEncoding.COLUMN);
         paths.removeIf(String::isEmpty);
         this.scanner = new JsonFieldScanner(paths, columns.hasAllFields());
+        context.findings().onFileWithoutSchema();
     }
 
     @Override
@@ -165,6 +166,11 @@ public final class JsonRows implements BlockSource {
     @Override
     public Optional<Set<String>> fieldNames() {
         return context.findings().fieldNames();
+    }
+
+    @Override
+    public boolean isSchemaless() {
+        return context.findings().isSchemaless();
     }
 
     @Override
