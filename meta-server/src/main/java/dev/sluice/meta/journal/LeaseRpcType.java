@@ -58,10 +58,11 @@ public final class LeaseRpcType implements RpcType {
         @Override
         public RaftServerRpc newRaftServerRpc(RaftServer server) {
             RaftServer checked = cluster.incoming(RecipientCheck.wrap(server));
-            return ElectionRequests.wrap(cluster.outgoing(
+            return ElectionRequests.wrap(cluster.outgoing(CurrentPeerAddresses.wrap(
+                    server,
                     options.tls().tls() == null
                             ? new NettyFactory(parameters).newRaftServerRpc(checked)
-                            : RaftOverTls.of(checked, options)));
+                            : RaftOverTls.of(checked, options))));
         }
 
         @Override
