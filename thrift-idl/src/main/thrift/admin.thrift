@@ -805,6 +805,7 @@ struct QueryDiskInfoResponse {
 struct QueryReplicaInfoRequest {
     1: base.WireAddress node = {};
     2: optional base.WireHostPort hpNode;
+    100: optional bool testDisks;    // Sluice extension: first make a test write to each data directory
 }
 
 struct ReplicaInfo {
@@ -817,6 +818,7 @@ struct ReplicaInfo {
     7: string appType = "";
     8: string diskTag = "";
     9: optional ManualCompactionStatus manualCompactStatus;
+    100: optional string diskProblem;  // Sluice extension: why the test write to its data directory failed
 }
 
 struct QueryReplicaInfoResponse {

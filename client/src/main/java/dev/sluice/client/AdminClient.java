@@ -258,6 +258,11 @@ public final class AdminClient {
         return ClientException.await(async.replicaInfo(server));
     }
 
+    /** Like {@link #replicaInfo}, but sets {@code diskProblem} of each replica whose disk fails a test write. Servers up to 0.6.0 make none. */
+    public List<ReplicaInfo> testReplicaDisks(HostPort server) {
+        return ClientException.await(async.testReplicaDisks(server));
+    }
+
     /** Returns a replica server's view of the apps that it hosts, ordered by id. */
     public List<AppInfo> appInfo(HostPort server) {
         return ClientException.await(async.appInfo(server));

@@ -403,7 +403,12 @@ public final class AsyncAdminClient {
      * replica's status, ballot, decrees and data directory tag. Replicas that are being opened or closed may be missing.
      */
     public CompletableFuture<List<ReplicaInfo>> replicaInfo(HostPort server) {
-        return nodes.replicaInfo(server);
+        return nodes.replicaInfo(server, false);
+    }
+
+    /** Like {@link #replicaInfo}, but sets {@code diskProblem} of each replica whose disk fails a test write. Servers up to 0.6.0 make none. */
+    public CompletableFuture<List<ReplicaInfo>> testReplicaDisks(HostPort server) {
+        return nodes.replicaInfo(server, true);
     }
 
     /**

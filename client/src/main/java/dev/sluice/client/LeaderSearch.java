@@ -10,6 +10,9 @@ final class LeaderSearch {
 
     private final Set<HostPort> answering = new TreeSet<>();
     private final Set<HostPort> silent = new TreeSet<>();
+    /** Also those that name a leader: a server with a hung disk keeps naming its last one. */
+    private final Set<HostPort> responding = new TreeSet<>();
+
     private String otherCluster = "";
 
     synchronized void onOtherCluster(String mismatch) {
@@ -18,17 +21,20 @@ final class LeaderSearch {
 
     /** The server responded but knows no leader. */
     synchronized void onNoLeader(HostPort server) {
+        responding.add(server);
         answering.add(server);
         silent.remove(server);
     }
 
     synchronized void onSilent(HostPort server) {
+        responding.remove(server);
         silent.add(server);
         answering.remove(server);
     }
 
     /** A server named a current or recent leader. */
-    synchronized void onLeaderNamed() {
+    synchronized void onLeaderNamed(HostPort server) {
+        responding.add(server);
         answering.clear();
         silent.clear();
     }
@@ -44,6 +50,11 @@ final class LeaderSearch {
         if (silent.isEmpty()) {
             return "none of " + answering
                     + " is the leader or knows the leader, so there is no meta quorum: a majority of the meta servers must be running, see "
+                    + MANUAL;
+        }
+        if (responding.size() > silent.size()) {
+            return "no leader is elected, although meta servers " + responding + " respond and only " + silent
+                    + " do not. Start the missing servers, and run 'sluice doctor': a server with a hung disk cannot vote, see "
                     + MANUAL;
         }
         return "no leader is elected, because the meta quorum is lost: meta servers " + answering + " respond, "

@@ -424,7 +424,7 @@ final class MetaGroup {
         private void onFollower(HostPort target, Optional<HostPort> named) {
             boolean isNamed = named.isPresent() && !foreign.contains(named.get());
             if (isNamed) {
-                search.onLeaderNamed();
+                search.onLeaderNamed(target);
                 servers.follow(named.get());
             } else {
                 search.onNoLeader(target);

@@ -138,12 +138,12 @@ record NodeRequests(AdminCalls calls) {
                 QueryDiskInfoResponse::getErr);
     }
 
-    CompletableFuture<List<ReplicaInfo>> replicaInfo(HostPort server) {
+    CompletableFuture<List<ReplicaInfo>> replicaInfo(HostPort server, boolean testDisks) {
         return calls.callServer(
                         "replica info of " + server,
                         server,
                         AdminRpcs.QUERY_REPLICA_INFO,
-                        new QueryReplicaInfoRequest(),
+                        testDisks ? new QueryReplicaInfoRequest().setTestDisks(true) : new QueryReplicaInfoRequest(),
                         QueryReplicaInfoResponse::getErr)
                 .thenApply(QueryReplicaInfoResponse::getReplicas);
     }

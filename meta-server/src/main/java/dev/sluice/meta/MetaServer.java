@@ -42,6 +42,7 @@ import dev.sluice.meta.http.PageRoutes;
 import dev.sluice.meta.http.RouteTargetApp;
 import dev.sluice.meta.image.ImageStore;
 import dev.sluice.meta.image.ImageWriteThrottle;
+import dev.sluice.meta.journal.GroupEnd;
 import dev.sluice.meta.journal.GroupMembership;
 import dev.sluice.meta.journal.QuorumLossRecovery;
 import dev.sluice.meta.journal.RatisJournal;
@@ -58,6 +59,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -145,9 +147,9 @@ public final class MetaServer implements AutoCloseable {
         repair = repairing;
         RatisJournal raft = new RatisJournal(raftOptions, images, this::state);
         journal = raft;
-        List<HostPort> successors = raft.members().replacedBy();
-        if (!successors.isEmpty()) {
-            endReplaced(successors);
+        Optional<GroupEnd> recorded = raft.members().findEnd();
+        if (recorded.isPresent()) {
+            endReplaced(recorded.get());
             return;
         }
         NettyRpcClient others = new NettyRpcClient(io, greeting, RpcLimits.DEFAULT, tls.forOwnConnections());
@@ -157,7 +159,9 @@ public final class MetaServer implements AutoCloseable {
                 loop,
                 self,
                 raft.members(),
+                servers,
                 () -> state().clusterId(),
+                () -> leader == null ? 0 : leader.appliedTerm(),
                 others,
                 silentMsMax,
                 group -> onReplaced(raft.members(), group));
@@ -195,7 +199,20 @@ public final class MetaServer implements AutoCloseable {
         GroupJoiner entering = new GroupJoiner(self, servers, raft.members(), others, owner::start, this::onFatal);
         entry = entering;
         MemberCommands.register(
-                remote, loop, raft.members(), raft::isLeaderLeaseValid, silentMsMax, entering, repairing, owner::state);
+                remote,
+                loop,
+                raft.members(),
+                raft::isLeaderLeaseValid,
+                silentMsMax,
+                entering,
+                repairing,
+                watch,
+                owner::state);
+        remote.register(
+                "meta.test-disk",
+                "- write and fsync a test file beside the journal, and report the problem if that fails or takes 2 s",
+                arguments -> RemoteCommands.answer(
+                        Map.of("problem", raft.findDiskProblem().orElse(""))));
         MetaMetrics.register(
                 metrics, loop, owner, wired.registry(), wired.partitionAdmin(), wired.restart(), wired.ages());
         metrics.gauge(
@@ -316,18 +333,20 @@ public final class MetaServer implements AutoCloseable {
         end(() -> reasonOf(cause));
     }
 
-    /** Shuts down because this server's journal belongs to a group that has been replaced. */
-    private void onReplaced(GroupMembership members, List<HostPort> group) {
+    /** Shuts down because this server's journal belongs to a group that has been replaced, or has a rival. */
+    private void onReplaced(GroupMembership members, GroupEnd group) {
         try {
-            members.recordReplaced(group);
+            members.recordEnd(group);
         } catch (IOException e) {
             LOG.warn("Could not record that the meta group was replaced; the check is repeated at the next start", e);
         }
         endReplaced(group);
     }
 
-    private void endReplaced(List<HostPort> group) {
-        RemovedException replaced = RemovedException.replaced(self, group);
+    private void endReplaced(GroupEnd group) {
+        RemovedException replaced = group.isRival()
+                ? RemovedException.rival(self, group.others())
+                : RemovedException.replaced(self, group.others());
         LOG.error("{}", replaced.getMessage());
         end(() -> replaced);
     }
@@ -364,6 +383,13 @@ public final class MetaServer implements AutoCloseable {
         static RemovedException removed(HostPort self, List<HostPort> group) {
             return new RemovedException(self + " was removed from the meta group, which is now " + group
                     + ", and is shutting down. Do not restart it; to add it again, empty its data_dir first");
+        }
+
+        static RemovedException rival(HostPort self, List<HostPort> group) {
+            return new RemovedException(
+                    self + " and " + group + " are rival meta groups of one cluster, because meta-alone"
+                            + " --yes was run on both, and this server is shutting down. Keep every data_dir until you have chosen"
+                            + " one group: see 'Rival groups' in docs/meta-servers.md");
         }
 
         static RemovedException replaced(HostPort self, List<HostPort> group) {

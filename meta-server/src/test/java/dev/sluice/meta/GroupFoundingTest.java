@@ -167,6 +167,77 @@ class GroupFoundingTest {
     }
 
     @Test
+    void theOnlyMemberMovesAndRejoinsItsGrownGroupAfterARestart() {
+        List<Integer> later = List.copyOf(ports);
+        ports.clear();
+        ports.add(UnusedPorts.next());
+        await().atMost(60, SECONDS).until(start(0)::isLeading);
+        close();
+        ports.clear();
+        ports.addAll(later);
+        MetaServer moved = start(0);
+        await().atMost(60, SECONDS).until(moved::isLeading);
+        List<MetaServer> added = List.of(start(1), start(2));
+        try (RpcIo io = RpcIo.start("founding-test", 1)) {
+            RpcClient rpc = new NettyRpcClient(io, null, RpcLimits.DEFAULT);
+            for (MetaServer server : added) {
+                Command add =
+                        new Command("meta.add-member", List.of(server.address().toString()));
+                await().atMost(60, SECONDS)
+                        .until(() -> rpc.call(
+                                        moved.address(), AdminRpcs.REMOTE_COMMAND, RequestHeader.toServer(60_000), add)
+                                .join()
+                                .text()
+                                .contains("\"done\""));
+            }
+        }
+
+        moved.close();
+        await().atMost(60, SECONDS).until(() -> added.stream().anyMatch(MetaServer::isLeading));
+        MetaServer restarted = start(0);
+
+        // It replays its journal only once a leader has reached it.
+        await().atMost(60, SECONDS).until(() -> !restarted.state().clusterId().isEmpty());
+        added.get(added.get(0).isLeading() ? 0 : 1).close();
+        await().atMost(60, SECONDS)
+                .until(() -> running.stream().anyMatch(server -> !server.ended().isDone() && server.isLeading()));
+    }
+
+    @Test
+    void rivalGroupsStopAndNameEachOtherUntilOneIsChosen() throws IOException {
+        List<MetaServer> all = List.of(start(0), start(1), start(2));
+        await().atMost(60, SECONDS)
+                .until(() -> all.stream()
+                        .noneMatch(server -> server.state().clusterId().isEmpty()));
+        close();
+        ports.clear();
+        choosePorts();
+        for (int i = 0; i < 3; i++) {
+            MetaServer.readForQuorumLossRecovery(config(i)).beginGroup();
+        }
+
+        MetaServer first = start(0);
+        await().atMost(60, SECONDS).until(first::isLeading);
+        MetaServer second = start(1);
+        awaitRival(second, first);
+        awaitRival(first, second);
+        awaitRival(start(0), second);
+
+        MetaServer.readForQuorumLossRecovery(config(0)).beginGroup();
+        MetaServer chosen = start(0);
+        await().atMost(60, SECONDS).until(chosen::isLeading);
+        awaitEnd(start(2));
+        assertThat(chosen.ended()).isNotDone();
+    }
+
+    private static void awaitRival(MetaServer server, MetaServer rival) {
+        assertThat(server.ended())
+                .failsWithin(60, SECONDS)
+                .withThrowableThat()
+                .withMessageContaining("[%s] are rival meta groups", rival.address());
+    }
+
+    @Test
     void aNewClusterAtALostMembersAddressStaysApart() throws IOException {
         List<MetaServer> ours = List.of(start(0), start(1), start(2));
         await().atMost(60, SECONDS).until(() -> ours.stream().anyMatch(MetaServer::isLeading));

@@ -253,7 +253,7 @@ public record ReplicaWiring(
         PrefetchHandler.register(handlers, replicas);
         PortProbes.register(handlers);
         DiskInfoHandler.register(handlers, replicas, world.disks());
-        ReplicaInfoHandlers.register(handlers, replicas, world.disks());
+        ReplicaInfoHandlers.register(handlers, replicas, world.disks(), world.files());
         ReplicaInfoHandlers.registerMetaLeader(handlers, world.control(), stream::leader);
         world.loads().registerCommands(world.commands(), config);
         world.throttle().registerCommands(world.commands());

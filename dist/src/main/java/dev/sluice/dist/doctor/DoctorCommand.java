@@ -121,6 +121,7 @@ public final class DoctorCommand implements Callable<Integer> {
             localMeta.ifPresent(server -> findings.addAll(metaServer(server, client)));
             localReplica.ifPresent(server -> findings.addAll(replicaServer(server, client)));
             findings.addAll(ClusterChecks.of(client.admin()));
+            findings.addAll(MetaServerChecks.of(client.admin(), servers, findings));
         }
         print(findings);
         return findings.stream().allMatch(Finding::isFine) ? 0 : 1;

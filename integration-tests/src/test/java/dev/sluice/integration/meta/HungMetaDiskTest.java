@@ -73,6 +73,12 @@ final class HungMetaDiskTest {
                 // From here on, every change needs the former leader.
                 int follower = 3 - first - (third == first ? second : third);
                 disks.hang(dataOf(follower));
+                // Nothing is being written, so only a test write can reveal the disk.
+                assertThat(new OpenShell(client)
+                                .run("", "safe_to_stop " + layout.metaServers().get(first))
+                                .output())
+                        .contains("not safe to stop", dataOf(follower).resolve("journal") + " is hung or slow");
+                awaitNamed(admin, follower);
                 changeAndWrite(client, "follower hangs");
                 awaitNamed(admin, follower);
                 OpenShell.Result stop = new OpenShell(client)
@@ -82,6 +88,36 @@ final class HungMetaDiskTest {
                 changeAndWrite(client, "follower still hangs");
                 assertThat(logOf(follower)).doesNotContain("Transferring the leadership");
                 processes.requireAllRunning();
+
+                processes.killMetaServer(first);
+                await().atMost(PATIENCE)
+                        .untilAsserted(() -> assertThat(Doctor.run(layout.metaServers()))
+                                .contains("PROBLEM  cluster", dataOf(follower).resolve("journal") + " is hung or slow")
+                                .doesNotContain("meta-alone"));
+            } finally {
+                disks.healAll();
+            }
+        }
+    }
+
+    @Test
+    void aReplicaServerMustPassATestWriteBeforeAnotherMayStop() throws Exception {
+        layout = OneboxLayout.onFreePorts(layout.directory(), 1, 3);
+        FaultyDisks disks = new FaultyDisks(directory);
+        try (OneboxProcesses processes = OneboxProcesses.start(
+                        layout, FastStartupJvmOptions.withClassArchive(), index -> disks.commandPrefix());
+                SluiceClient client = SluiceClient.connect(layout.metaServers(), ClientOptions.DEFAULTS)) {
+            try {
+                Readiness.await(client, 3, 2 * (int) PATIENCE.toMillis());
+                client.admin().createApp(APP, 1, 3, Map.of(), false);
+                client.admin().awaitHealthy(APP, (int) PATIENCE.toMillis());
+                OpenShell shell = new OpenShell(client);
+                String stop = "safe_to_stop " + layout.replicaServers().get(0);
+                assertThat(shell.run("", stop + " --wait 60").code()).isZero();
+
+                disks.hangWrites(processes.replicaDirectory(1));
+                assertThat(shell.run("", stop).output())
+                        .contains("not safe to stop", processes.replicaDirectory(1) + " is hung or slow");
             } finally {
                 disks.healAll();
             }

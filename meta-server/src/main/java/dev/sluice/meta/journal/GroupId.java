@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -23,6 +24,8 @@ final class GroupId {
     private static final String LEFT = ".left";
     /** The file that names a replaced group and the members of its replacement. Older releases ignore it. */
     private static final String REPLACED = "replaced";
+    /** The same for a group that has a rival. */
+    private static final String RIVAL = "rival";
 
     private static final UUID FIRST = UUID.nameUUIDFromBytes("sluice-meta".getBytes(UTF_8));
 
@@ -49,15 +52,23 @@ final class GroupId {
         AtomicTextFile.write(directory.resolve(FILE), UUID.fromString(group) + "\n");
     }
 
-    /** Records that the journal's group was replaced by a group with the given members. */
-    static void recordReplaced(Path directory, List<HostPort> successors) throws IOException {
-        String addresses = successors.stream().map(HostPort::toString).collect(Collectors.joining(","));
-        AtomicTextFile.write(directory.resolve(REPLACED), of(directory).getUuid() + " " + addresses + "\n");
+    static void recordEnd(Path directory, GroupEnd end) throws IOException {
+        String addresses = end.others().stream().map(HostPort::toString).collect(Collectors.joining(","));
+        AtomicTextFile.write(
+                directory.resolve(end.isRival() ? RIVAL : REPLACED),
+                of(directory).getUuid() + " " + addresses + "\n");
     }
 
-    /** The members of the group that replaced the journal's group; empty if it was not replaced. */
-    static List<HostPort> replacedBy(Path directory) throws IOException {
-        Path file = directory.resolve(REPLACED);
+    static Optional<GroupEnd> findEnd(Path directory) throws IOException {
+        return Stream.of(
+                        new GroupEnd(readOthers(directory, REPLACED), false),
+                        new GroupEnd(readOthers(directory, RIVAL), true))
+                .filter(end -> !end.others().isEmpty())
+                .findFirst();
+    }
+
+    private static List<HostPort> readOthers(Path directory, String name) throws IOException {
+        Path file = directory.resolve(name);
         if (!Files.exists(file)) {
             return List.of();
         }

@@ -54,7 +54,7 @@ public final class GroupMembership {
     private volatile RaftGroupId group;
 
     private volatile Set<String> foundingProcesses;
-    private final List<HostPort> successors;
+    private final Optional<GroupEnd> end;
     private final ClientId clientId = ClientId.randomId();
     private final AtomicLong nextCallId = new AtomicLong(1);
     private volatile @Nullable Opened opened;
@@ -90,7 +90,7 @@ public final class GroupMembership {
         try {
             this.group = GroupId.ofUnchecked(options.directory());
             this.foundingProcesses = FoundingProcesses.read(options.directory());
-            this.successors = GroupId.replacedBy(options.directory());
+            this.end = GroupId.findEnd(options.directory());
         } catch (IOException e) {
             throw new UncheckedIOException("the journal in " + options.directory() + " cannot be read", e);
         }
@@ -110,14 +110,14 @@ public final class GroupMembership {
         return division == null ? 0 : division.getInfo().getCurrentTerm();
     }
 
-    /** The members of the group that replaced this one, as recorded by an earlier run; empty if it was not replaced. */
-    public List<HostPort> replacedBy() {
-        return successors;
+    /** The end of this member's group, if an earlier run has recorded it. */
+    public Optional<GroupEnd> findEnd() {
+        return end;
     }
 
-    /** Records that this member's group was replaced, so that the member stays out even after a restart. */
-    public void recordReplaced(List<HostPort> successors) throws IOException {
-        GroupId.recordReplaced(options.directory(), successors);
+    /** Records the end of this member's group, so that the member stays out even after a restart. */
+    public void recordEnd(GroupEnd found) throws IOException {
+        GroupId.recordEnd(options.directory(), found);
     }
 
     /** The name of the group, if this member knows that it has a leader; empty otherwise. */

@@ -1,6 +1,8 @@
 package dev.sluice.meta.journal;
 
 import dev.sluice.common.HostPort;
+import dev.sluice.common.file.LocalFileSystem;
+import dev.sluice.common.file.WriteProbe;
 import dev.sluice.meta.image.Image;
 import dev.sluice.meta.image.ImageStore;
 import dev.sluice.meta.journal.LeaseRpcType.Followers;
@@ -17,6 +19,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.apache.ratis.RaftConfigKeys;
@@ -46,6 +49,7 @@ public final class RatisJournal implements Journal {
     private static final long RENEWALS_PER_LEASE = 5;
 
     private static final long FILE_CHECK_MS = 500;
+    private static final long PROBE_INTERVAL_MS = 5_000;
     /** Keeps Ratis from closing after a process pause of any length. A pause is treated like a network partition. */
     private static final TimeDuration PAUSE_MAX = TimeDuration.valueOf(Integer.MAX_VALUE, TimeUnit.SECONDS);
 
@@ -59,6 +63,7 @@ public final class RatisJournal implements Journal {
     private final LeaderLease lease;
     private final Followers followers;
     private final JournalDiskWatch disk;
+    private final WriteProbe probe;
     private final ClientId clientId = ClientId.randomId();
     private final AtomicLong nextCallId = new AtomicLong(1);
     private final ScheduledExecutorService watch;
@@ -67,6 +72,7 @@ public final class RatisJournal implements Journal {
 
     private volatile boolean closed;
     private volatile boolean isStarted;
+    private final AtomicBoolean hasDiskProblem = new AtomicBoolean();
     private CompletableFuture<Boolean> fileCheck = CompletableFuture.completedFuture(false);
     private @Nullable RaftServer server;
     private @Nullable JournalStateMachine stateMachine;
@@ -85,6 +91,7 @@ public final class RatisJournal implements Journal {
         this.lease = new LeaderLease(members::majorities, options.leaseMs());
         this.followers = new Followers(lease);
         this.disk = new JournalDiskWatch(options, members::handOverTo);
+        this.probe = new WriteProbe(new LocalFileSystem(), options.directory());
         this.watch = Executors.newSingleThreadScheduledExecutor(task -> {
             Thread thread = new Thread(task, "sluice-meta-lease-" + options.self());
             thread.setDaemon(true);
@@ -123,6 +130,8 @@ public final class RatisJournal implements Journal {
         }
         long everyMs = Math.max(10, options.leaseMs() / RENEWALS_PER_LEASE);
         var unused = watch.scheduleWithFixedDelay(() -> watch(heard, everyMs), 0, everyMs, TimeUnit.MILLISECONDS);
+        unused = watch.scheduleWithFixedDelay(
+                this::logDiskProblem, PROBE_INTERVAL_MS, PROBE_INTERVAL_MS, TimeUnit.MILLISECONDS);
     }
 
     @Override
@@ -166,7 +175,23 @@ public final class RatisJournal implements Journal {
 
     /** How long the journal's disk has been stalled; 0 if it works. */
     public long diskStalledMs() {
-        return disk.stalledMs();
+        long probeMs = probe.waitMs();
+        return Math.max(disk.stalledMs(), probeMs < JournalDiskWatch.STALL_MS ? 0 : probeMs);
+    }
+
+    /** Makes a test write to the journal's disk, and returns the problem if it fails. Blocks briefly. */
+    public Optional<String> findDiskProblem() {
+        return members.hasJournal() ? probe.test().join() : Optional.empty();
+    }
+
+    private void logDiskProblem() {
+        var unused = probe.test().thenAccept(problem -> {
+            if (hasDiskProblem.getAndSet(problem.isPresent()) != problem.isPresent() && !closed) {
+                problem.ifPresentOrElse(
+                        cause -> LOG.error("The disk of the journal in {}. Repair or replace the disk", cause),
+                        () -> LOG.info("The disk of the journal in {} passes test writes again", options.directory()));
+            }
+        });
     }
 
     /** True if the directory was emptied or unmounted. Ratis keeps writing to its open file, so this member stores nothing. */

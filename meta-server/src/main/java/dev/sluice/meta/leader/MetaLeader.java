@@ -55,7 +55,7 @@ public final class MetaLeader {
     private final ReplayBacklog backlog = new ReplayBacklog();
     private volatile MetaState state = MetaState.EMPTY;
     private volatile long leadingTerm;
-    private JournalPosition applied = JournalPosition.START;
+    private volatile JournalPosition applied = JournalPosition.START;
     private long lastBatch;
     private @Nullable Batch inFlight;
     /** A command that did not fit into the entry in flight. It was decided on that entry's resulting state. */
@@ -136,6 +136,11 @@ public final class MetaLeader {
     /** The position of the last applied entry. Must be called on the event loop. */
     public JournalPosition applied() {
         return applied;
+    }
+
+    /** The term of the last applied entry. Thread-safe. */
+    public long appliedTerm() {
+        return applied.term();
     }
 
     /** The position of the committed state. Must be called on the event loop. */

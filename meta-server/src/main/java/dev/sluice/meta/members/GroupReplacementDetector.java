@@ -1,8 +1,10 @@
 package dev.sluice.meta.members;
 
 import dev.sluice.common.HostPort;
+import dev.sluice.common.command.RemoteCommands;
 import dev.sluice.common.rpc.RpcClient;
 import dev.sluice.common.time.EventLoop;
+import dev.sluice.meta.journal.GroupEnd;
 import dev.sluice.meta.journal.GroupMembership;
 import dev.sluice.meta.journal.GroupMembership.Member;
 import dev.sluice.meta.journal.Journal;
@@ -14,6 +16,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,66 +28,104 @@ import org.slf4j.LoggerFactory;
  * <p>A member therefore asks the others for their group: before it leads (only those not seen yet), and periodically while a member is
  * silent or there is no leader. It waits at most one RPC timeout, and never for a member seen in the group since this process started,
  * because a member that has only just failed cannot have replaced the group earlier.
+ *
+ * <p>Several survivors may each have founded a group. A member of such a group therefore also asks the other servers in its list, and
+ * tells a rival what it has found. A group stops unless it {@linkplain GroupIdentity#outranks outranks} its rival.
  */
 public final class GroupReplacementDetector {
     private static final Logger LOG = LoggerFactory.getLogger(GroupReplacementDetector.class);
     private static final long POLL_MS = 5_000;
+    private static final String RIVAL = "meta.rival";
 
     private final EventLoop loop;
     private final HostPort self;
     private final Others others;
     private final long silentMsMax;
-    private final Consumer<List<HostPort>> onReplaced;
+    private final Consumer<GroupEnd> onEnded;
     /** The members seen in this group since the process started. */
     private final Set<HostPort> seen = new HashSet<>();
 
     private boolean replaced;
+    private volatile boolean hasReplayed;
 
     /** This member's view of the others. */
     interface Others {
-        GroupIdentity own();
+        GroupIdentity own(boolean hasReplayed);
 
         /** All members, including this one; empty until there is a journal. */
         List<Member> members();
 
         /** Asks a server for its group. Fails on timeout. */
         CompletableFuture<GroupIdentity> queryIdentity(HostPort server);
+
+        /** The configured server list. */
+        List<HostPort> listed();
+
+        /** Tells a server of a rival group about this one. Fails on timeout. */
+        CompletableFuture<?> announceTo(HostPort server, GroupIdentity own);
     }
 
     /**
      * @param loop the loop on which the state is replayed
      * @param silentMsMax a member that is silent for longer triggers polling
-     * @param onReplaced called once, on the loop, with the members of the replacing group
+     * @param onEnded called once, on the loop, if this member must stop
      */
     GroupReplacementDetector(
-            EventLoop loop, HostPort self, Others others, long silentMsMax, Consumer<List<HostPort>> onReplaced) {
+            EventLoop loop, HostPort self, Others others, long silentMsMax, Consumer<GroupEnd> onEnded) {
         this.loop = loop;
         this.self = self;
         this.others = others;
         this.silentMsMax = silentMsMax;
-        this.onReplaced = onReplaced;
+        this.onEnded = onEnded;
     }
 
     /**
      * Creates a watch that queries the other servers by RPC.
      *
      * @param cluster the cluster id in the replayed state
+     * @param changedTerm the term of the last replayed change
      */
     public static GroupReplacementDetector of(
             EventLoop loop,
             HostPort self,
             GroupMembership members,
+            List<HostPort> listed,
             Supplier<String> cluster,
+            LongSupplier changedTerm,
             RpcClient rpc,
             long silentMsMax,
-            Consumer<List<HostPort>> onReplaced) {
+            Consumer<GroupEnd> onEnded) {
         return new GroupReplacementDetector(
-                loop, self, new OverRpc(members, cluster, new PeerCommandClient(rpc)), silentMsMax, onReplaced);
+                loop,
+                self,
+                new OverRpc(members, listed, cluster, changedTerm, new PeerCommandClient(rpc)),
+                silentMsMax,
+                onEnded);
     }
 
     /** Wraps a journal so that leadership is announced only after the replacement check. */
     public Journal guard(Journal journal) {
         return new GuardedJournal(journal, lead -> loop.execute(() -> beforeLeading(lead)));
+    }
+
+    /** Registers the command through which a rival group announces itself. */
+    void register(RemoteCommands commands) {
+        commands.register(
+                RIVAL,
+                "<cluster> <group> <term> <members> <use> - internal: a meta group that meta-alone also founded",
+                words -> RemoteCommands.answering(() -> onAnnounced(GroupIdentity.parse(words))));
+    }
+
+    void onAnnounced(GroupIdentity rival) {
+        loop.execute(() -> findDefeat(rival).ifPresent(end -> {
+            replaced = true;
+            onEnded.accept(end);
+        }));
+    }
+
+    /** Thread-safe. */
+    GroupIdentity identity() {
+        return others.own(hasReplayed);
     }
 
     public void start() {
@@ -93,7 +134,12 @@ public final class GroupReplacementDetector {
 
     /** Runs {@code lead} on the loop, unless the group turns out to have been replaced. */
     void beforeLeading(Runnable lead) {
+        hasReplayed = true;
         Set<HostPort> unseen = unseen();
+        // A failover in a larger group must not wait for servers that may have left the list long ago.
+        if (all().isEmpty()) {
+            unseen.addAll(possibleRivals());
+        }
         if (unseen.isEmpty()) {
             lead.run();
             return;
@@ -117,7 +163,9 @@ public final class GroupReplacementDetector {
         // Reschedule first, so that an exception below does not end the polling.
         loop.schedule(POLL_MS, this::pollPeriodically);
         try {
-            for (HostPort server : isGroupHealthy(others.members(), silentMsMax) ? unseen() : all()) {
+            Set<HostPort> asked = isGroupHealthy(others.members(), silentMsMax) ? unseen() : all();
+            asked.addAll(possibleRivals());
+            for (HostPort server : asked) {
                 var unused = queryIdentity(server);
             }
         } catch (IllegalStateException e) {
@@ -131,6 +179,13 @@ public final class GroupReplacementDetector {
         others.members().forEach(member -> all.add(member.clients()));
         all.remove(self);
         return all;
+    }
+
+    private Set<HostPort> possibleRivals() {
+        Set<HostPort> listed = new TreeSet<>(identity().isReplacement() ? others.listed() : List.of());
+        listed.removeAll(all());
+        listed.remove(self);
+        return listed;
     }
 
     /** The members not seen yet. This member's leader or followers are evidently in the group and need not be asked. */
@@ -154,13 +209,32 @@ public final class GroupReplacementDetector {
     }
 
     private void onIdentity(HostPort server, GroupIdentity theirs) {
-        GroupIdentity own = others.own();
+        GroupIdentity own = identity();
         if (theirs.name().equals(own.name())) {
             seen.add(server);
         } else if (!replaced && theirs.hasReplaced(own)) {
             replaced = true;
-            onReplaced.accept(theirs.members().isEmpty() ? List.of(server) : theirs.members());
+            onEnded.accept(new GroupEnd(theirs.members().isEmpty() ? List.of(server) : theirs.members(), false));
+        } else if (!replaced && own.isRivalOf(theirs)) {
+            Optional<GroupEnd> defeat = findDefeat(theirs);
+            replaced = defeat.isPresent();
+            // First, because the rival cannot ask a server that has stopped.
+            var unused = others.announceTo(server, own)
+                    .whenComplete((answer, failure) -> loop.execute(() -> defeat.ifPresent(onEnded)));
         }
+    }
+
+    private Optional<GroupEnd> findDefeat(GroupIdentity rival) {
+        GroupIdentity own = identity();
+        if (replaced || !own.isRivalOf(rival)) {
+            return Optional.empty();
+        }
+        if (own.outranks(rival)) {
+            LOG.warn("meta-alone was also run on {}, which must stop; this group is the one in use", rival.members());
+            return Optional.empty();
+        }
+        return Optional.of(new GroupEnd(
+                rival.members(), own.use() == GroupIdentity.Use.USED || rival.use() == GroupIdentity.Use.UNUSED));
     }
 
     /** True if this member follows a leader, or leads and is in contact with all members. */
@@ -173,11 +247,21 @@ public final class GroupReplacementDetector {
                         || members.stream().allMatch(member -> MembershipChanges.isAlive(member, silentMsMax)));
     }
 
-    private record OverRpc(GroupMembership group, Supplier<String> cluster, PeerCommandClient servers)
+    private record OverRpc(
+            GroupMembership group,
+            List<HostPort> listed,
+            Supplier<String> cluster,
+            LongSupplier changedTerm,
+            PeerCommandClient servers)
             implements Others {
         @Override
-        public GroupIdentity own() {
-            return GroupIdentity.of(group, cluster.get());
+        public GroupIdentity own(boolean hasReplayed) {
+            return GroupIdentity.of(group, cluster.get(), changedTerm.getAsLong(), hasReplayed);
+        }
+
+        @Override
+        public CompletableFuture<?> announceTo(HostPort server, GroupIdentity own) {
+            return servers.call(server, RIVAL, own.words());
         }
 
         @Override

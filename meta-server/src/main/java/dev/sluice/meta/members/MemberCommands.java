@@ -44,6 +44,7 @@ public final class MemberCommands {
     private final MembershipChanges changes;
     private final GroupJoiner entry;
     private final JournalRepair repair;
+    private final GroupReplacementDetector watch;
     private final Supplier<MetaState> state;
 
     private MemberCommands(
@@ -51,12 +52,14 @@ public final class MemberCommands {
             MembershipChanges changes,
             GroupJoiner entry,
             JournalRepair repair,
+            GroupReplacementDetector watch,
             Supplier<MetaState> state) {
         this.members = members;
         this.changes = changes;
         this.entry = entry;
         this.repair = repair;
         this.state = state;
+        this.watch = watch;
     }
 
     /**
@@ -74,9 +77,11 @@ public final class MemberCommands {
             long silentMsMax,
             GroupJoiner entry,
             JournalRepair repair,
+            GroupReplacementDetector watch,
             Supplier<MetaState> state) {
         MembershipChanges changes = new MembershipChanges(clock, members, leads, silentMsMax);
-        MemberCommands own = new MemberCommands(members, changes, entry, repair, state);
+        MemberCommands own = new MemberCommands(members, changes, entry, repair, watch, state);
+        watch.register(commands);
         commands.register(
                         MEMBERS,
                         "- list the members of the meta group and their journal positions",
@@ -116,7 +121,7 @@ public final class MemberCommands {
         return List.of(server.toString(), text(servers), newestFormat + ":" + process);
     }
 
-    private static String text(List<HostPort> servers) {
+    static String text(List<HostPort> servers) {
         return servers.stream().map(HostPort::toString).collect(Collectors.joining(","));
     }
 
@@ -171,8 +176,7 @@ public final class MemberCommands {
             fields.put("silent_ms", member.silentMs());
             all.add(fields);
         }
-        Map<String, Object> answer = new LinkedHashMap<>(
-                GroupIdentity.of(members, state.get().clusterId()).fields());
+        Map<String, Object> answer = new LinkedHashMap<>(watch.identity().fields());
         answer.put(ALL, all);
         answer.put("changing", members.isChanging());
         answer.putAll(repair.findCondition()

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.time.testing.VirtualTime;
+import dev.sluice.meta.journal.GroupEnd;
 import dev.sluice.meta.journal.GroupMembership.Member;
+import dev.sluice.meta.members.GroupIdentity.Use;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -13,14 +15,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs as the third of three members. If the group was replaced, the first member is the survivor that replaced it. */
 class GroupReplacementDetectorTest {
     private static final HostPort FIRST = new HostPort("10.0.0.1", 34601);
     private static final HostPort SECOND = new HostPort("10.0.0.2", 34601);
     private static final HostPort SELF = new HostPort("10.0.0.3", 34601);
-    private static final GroupIdentity OURS = new GroupIdentity("c-1", "old", 7, List.of(FIRST, SECOND, SELF));
-    private static final GroupIdentity NEWER = new GroupIdentity("c-1", "new", 1_000_007, List.of(FIRST));
+    private static final GroupIdentity OURS =
+            new GroupIdentity("c-1", "old", 7, List.of(FIRST, SECOND, SELF), Use.USED);
+    private static final GroupIdentity NEWER = new GroupIdentity("c-1", "new", 1_000_007, List.of(FIRST), Use.USED);
     private static final long SILENT_MS_MAX = 2_000;
     private static final long ANSWER_MS = 1_000;
     private static final long PACE_MS = 5_000;
@@ -30,10 +35,12 @@ class GroupReplacementDetectorTest {
     private final List<HostPort> asked = new ArrayList<>();
     private final List<HostPort> successors = new ArrayList<>();
     private final List<String> log = new ArrayList<>();
+    private final List<HostPort> rivals = new ArrayList<>();
+    private GroupIdentity own = OURS;
     private boolean isOpen = true;
     private List<Member> members = members(SELF, SILENT_MS_MAX);
     private final GroupReplacementDetector watch =
-            new GroupReplacementDetector(time, SELF, new ScriptedOthers(), SILENT_MS_MAX, successors::addAll);
+            new GroupReplacementDetector(time, SELF, new ScriptedOthers(), SILENT_MS_MAX, this::onEnded);
 
     @Test
     void memberOfAReplacedGroupNeverLeads() {
@@ -101,21 +108,61 @@ class GroupReplacementDetectorTest {
     void onlyANewerGroupOfTheSameClusterReplacesOurs() throws IOException {
         assertThat(NEWER.hasReplaced(OURS)).isTrue();
         assertThat(OURS.hasReplaced(NEWER)).isFalse();
-        GroupIdentity unknownYet = new GroupIdentity("", "old", 7, List.of());
+        GroupIdentity unknownYet = new GroupIdentity("", "old", 7, List.of(), Use.USED);
         assertThat(NEWER.hasReplaced(unknownYet)).isTrue();
-        assertThat(new GroupIdentity("c-1", "new", 70, List.of()).hasReplaced(unknownYet))
+        assertThat(new GroupIdentity("c-1", "new", 70, List.of(), Use.USED).hasReplaced(unknownYet))
                 .isFalse();
-        assertThat(new GroupIdentity("c-2", "new", 1_000_007, List.of()).hasReplaced(OURS))
+        assertThat(new GroupIdentity("c-2", "new", 1_000_007, List.of(), Use.USED).hasReplaced(OURS))
                 .isFalse();
-        assertThat(new GroupIdentity("c-1", "old", 1_000_007, List.of()).hasReplaced(OURS))
+        assertThat(new GroupIdentity("c-1", "old", 1_000_007, List.of(), Use.USED).hasReplaced(OURS))
                 .isFalse();
         // An older release sends fewer fields.
         GroupIdentity earlier = GroupIdentity.from(new ObjectMapper().readTree("""
                 {"error": "ERR_OK", "members": [{"address": "10.0.0.1:34601", "id": "m0", "role": "leader"}]}"""));
         assertThat(earlier.members()).containsExactly(FIRST);
         assertThat(earlier.hasReplaced(OURS)).isFalse();
-        assertThat(earlier.hasReplaced(new GroupIdentity("", "old", 0, List.of())))
+        assertThat(earlier.hasReplaced(new GroupIdentity("", "old", 0, List.of(), Use.USED)))
                 .isFalse();
+    }
+
+    /** The terms of rivals differ by chance, so a higher one decides nothing. */
+    @ParameterizedTest
+    @CsvSource({
+        "UNUSED, UNUSED, tells rival",
+        "UNUSED, USED, tells replaced",
+        "USED, UNUSED, tells leads",
+        "USED, USED, tells rival",
+        "UNUSED, UNKNOWN, leads"
+    })
+    void rivalsStopUnlessOnlyOneIsInUse(Use ours, Use theirs, String expected) {
+        own = new GroupIdentity("c-1", "ours", 1_000_005, List.of(SELF), ours);
+        members = List.of(new Member("m2", SELF, "", true, -1, 0));
+        answers.put(FIRST, new GroupIdentity("c-1", "theirs", 1_000_007, List.of(FIRST), theirs));
+
+        lead();
+        time.advance(ANSWER_MS);
+
+        rivals.forEach(rival -> log.add("rival"));
+        successors.forEach(successor -> log.add("replaced"));
+        assertThat(String.join(" ", log)).isEqualTo(expected);
+    }
+
+    @Test
+    void aRivalThatAnnouncesItselfStopsOneServerButNotAGrownGroup() {
+        GroupIdentity rival = GroupIdentity.parse(NEWER.words());
+        own = new GroupIdentity("c-1", "ours", 1_000_005, List.of(SECOND, SELF), Use.USED);
+        watch.onAnnounced(rival);
+        time.runDue();
+        assertThat(rivals).isEmpty();
+
+        own = new GroupIdentity("c-1", "ours", 1_000_005, List.of(SELF), Use.USED);
+        watch.onAnnounced(rival);
+        time.runDue();
+        assertThat(rivals).containsExactly(FIRST);
+    }
+
+    private void onEnded(GroupEnd end) {
+        (end.isRival() ? rivals : successors).addAll(end.others());
     }
 
     private void lead() {
@@ -133,8 +180,19 @@ class GroupReplacementDetectorTest {
     /** A server without a scripted reply stays silent. */
     private final class ScriptedOthers implements GroupReplacementDetector.Others {
         @Override
-        public GroupIdentity own() {
-            return OURS;
+        public GroupIdentity own(boolean hasReplayed) {
+            return own;
+        }
+
+        @Override
+        public List<HostPort> listed() {
+            return OURS.members();
+        }
+
+        @Override
+        public CompletableFuture<?> announceTo(HostPort server, GroupIdentity identity) {
+            log.add("tells");
+            return CompletableFuture.allOf();
         }
 
         @Override

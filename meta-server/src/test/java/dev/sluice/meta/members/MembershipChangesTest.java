@@ -74,7 +74,8 @@ class MembershipChangesTest {
 
     @Test
     void anotherClustersLeaderIsNotTrusted() {
-        GroupIdentity group = new GroupIdentity("a", "first", 1, List.of(LEADER.clients(), SECOND.clients()));
+        GroupIdentity group =
+                new GroupIdentity("a", "first", 1, List.of(LEADER.clients(), SECOND.clients()), GroupIdentity.Use.USED);
         assertThat(group.isForeignTo("a", THIRD.clients())).isFalse();
         assertThat(group.isForeignTo("b", SECOND.clients())).isTrue();
         assertThat(group.isForeignTo("", SECOND.clients())).isFalse();

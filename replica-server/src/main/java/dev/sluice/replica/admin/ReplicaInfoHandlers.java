@@ -3,6 +3,8 @@ package dev.sluice.replica.admin;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
+import dev.sluice.common.file.FileSystem;
+import dev.sluice.common.file.WriteProbe;
 import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.rpc.RpcHandlers.Access;
@@ -33,6 +35,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Handles the admin queries about this node's replicas. */
@@ -41,8 +44,11 @@ public final class ReplicaInfoHandlers {
 
     private final Replicas replicas;
     private final DataDirectories disks;
+    /** By the tag of their data directory. */
+    private final Map<String, WriteProbe> probes = new TreeMap<>();
 
-    private ReplicaInfoHandlers(Replicas replicas, DataDirectories disks) {
+    private ReplicaInfoHandlers(Replicas replicas, DataDirectories disks, FileSystem files) {
+        disks.usable().forEach(directory -> probes.put(directory.tag(), new WriteProbe(files, directory.path())));
         this.replicas = replicas;
         this.disks = disks;
     }
@@ -56,10 +62,14 @@ public final class ReplicaInfoHandlers {
                         new QueryMetaLeaderResponse(Wire.error(ErrorCode.ERR_OK), Wire.addressOrNone(leader.get())))));
     }
 
-    public static void register(RpcHandlers handlers, Replicas replicas, DataDirectories disks) {
-        ReplicaInfoHandlers instance = new ReplicaInfoHandlers(replicas, disks);
+    public static void register(RpcHandlers handlers, Replicas replicas, DataDirectories disks, FileSystem files) {
+        ReplicaInfoHandlers instance = new ReplicaInfoHandlers(replicas, disks, files);
         handlers.on(AdminRpcs.QUERY_REPLICA_INFO, Access.CLIENTS, (caller, header, request, responder) -> {
-            var unused = instance.replicas().thenAccept(responder::reply);
+            var unused = instance.replicas()
+                    .thenCompose(reply -> request.isTestDisks()
+                            ? instance.withDiskProblems(reply)
+                            : CompletableFuture.completedFuture(reply))
+                    .thenAccept(responder::reply);
         });
         handlers.on(
                 AdminRpcs.QUERY_APP_INFO,
@@ -84,6 +94,19 @@ public final class ReplicaInfoHandlers {
                     .setErr(Wire.error(ErrorCode.ERR_OK))
                     .setReplicas(infos);
         });
+    }
+
+    private CompletableFuture<QueryReplicaInfoResponse> withDiskProblems(QueryReplicaInfoResponse reply) {
+        Map<String, List<ReplicaInfo>> byDisk =
+                reply.getReplicas().stream().collect(Collectors.groupingBy(ReplicaInfo::getDiskTag));
+        return CompletableFuture.allOf(probes.entrySet().stream()
+                        .filter(probe -> byDisk.containsKey(probe.getKey()))
+                        .map(probe -> probe.getValue()
+                                .test()
+                                .thenAccept(problem -> byDisk.getOrDefault(probe.getKey(), List.of())
+                                        .forEach(info -> problem.ifPresent(info::setDiskProblem))))
+                        .toArray(CompletableFuture<?>[]::new))
+                .thenApply(tested -> reply);
     }
 
     private ReplicaInfo info(Replica replica, ReplicaOnDisk described) {

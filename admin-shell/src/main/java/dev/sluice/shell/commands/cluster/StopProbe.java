@@ -28,7 +28,8 @@ import java.util.stream.Stream;
 
 /**
  * Checks whether servers of either kind can stop now. It asks the servers that would remain themselves, because the leader notices a
- * crash or restart only after a while, and it needs only requests that every release answers.
+ * crash or restart only after a while, and it needs only requests that every release answers. Each of them must pass a test write, if its
+ * release can make one.
  */
 final class StopProbe {
     /** The members that a write needs by default. Only a leader that checks stops itself tells the configured number. */
@@ -93,8 +94,13 @@ final class StopProbe {
             if (isRaised(member, "journal_files_missing")) {
                 return Optional.of("has lost the files of its journal, and must be restarted first");
             }
+            String problem =
+                    ask(member, "meta.test-disk", List.of()).path("problem").asText();
             if (isRaised(member, "journal_disk_stalled_ms")) {
-                return Optional.of("has a hung or slow disk");
+                return Optional.of("has a hung or slow disk" + (problem.isEmpty() ? "" : " (" + problem + ")"));
+            }
+            if (!problem.isEmpty()) {
+                return Optional.of("failed a test write (" + problem + ")");
             }
             if (member.equals(leader)) {
                 return Optional.empty();
@@ -183,24 +189,28 @@ final class StopProbe {
                     "would refuse writes: they need " + needed + " members, and only " + members + " would remain");
         }
         return members.stream()
-                .filter(member -> !isServing(member, partition))
-                .findFirst()
-                .map(member -> "has the member " + member + ", which does not answer or is not serving it");
+                .flatMap(member ->
+                        findFault(member, partition).map(why -> "has the member " + member + ", which " + why).stream())
+                .findFirst();
     }
 
-    private boolean isServing(HostPort member, PartitionConfiguration partition) {
+    private Optional<String> findFault(HostPort member, PartitionConfiguration partition) {
         ReplicaInfo replica =
                 replicas.computeIfAbsent(member, this::listReplicas).get(Wire.gpid(partition.getPid()));
-        return replica != null
+        if (replica != null && replica.isSetDiskProblem()) {
+            return Optional.of("failed a test write (" + replica.getDiskProblem() + ")");
+        }
+        boolean isServing = replica != null
                 && replica.getBallot() == partition.getBallot()
                 && (replica.getStatus() == PartitionStatus.PS_PRIMARY
                         || replica.getStatus() == PartitionStatus.PS_SECONDARY);
+        return isServing ? Optional.empty() : Optional.of("does not answer or is not serving it");
     }
 
     private Map<Gpid, ReplicaInfo> listReplicas(HostPort server) {
         Map<Gpid, ReplicaInfo> listed = new HashMap<>();
         try {
-            admin.replicaInfo(server).forEach(replica -> listed.put(Wire.gpid(replica.getPid()), replica));
+            admin.testReplicaDisks(server).forEach(replica -> listed.put(Wire.gpid(replica.getPid()), replica));
         } catch (ClientException e) {
             // Any other failure makes the server's partitions obstacles.
             if (e.error() == ErrorCode.ERR_ACL_DENY) {
