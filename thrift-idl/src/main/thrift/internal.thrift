@@ -113,6 +113,7 @@ struct AddressUse {
     1: optional string address;      // as "ip:port"; absent: the release that ran then did not record it
     2: i64 firstIncarnation;
     3: i64 lastIncarnation;
+    4: optional bool mayLackWrites;  // the data may be a copy that was taken while one of them still ran
 }
 
 struct NodeHello {
@@ -319,6 +320,7 @@ struct EndedEpoch {
 struct SetAsideCopy {
     1: required string gpid;         // as "1.0"
     2: required string path;
+    3: optional bool diverged;       // it has writes that the members lack, and is never deleted
 }
 
 struct NodeReport {
@@ -440,6 +442,7 @@ struct PartitionDirective {
     13: optional CheckpointOrder checkpoint;             // to the member that writes its rows for a checkpoint of the app
     40: optional i64 writeHold;                          // since format 8: the primary refuses client writes, and reports this id
     41: optional i64 writesDatedSinceMs;                 // to the primary: the app's rows have no later write than this or its engine's last one
+    50: optional bool diverged;                          // with giveUp, since format 11: the replica has writes that the members lack
 }
 
 struct Directives {

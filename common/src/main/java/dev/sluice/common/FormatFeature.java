@@ -100,6 +100,8 @@ public enum FormatFeature {
     ENTITY_WRITES(10),
     /** The meta state records that the input of a loaded table declared no columns. */
     SCHEMALESS_TABLES(11),
+    /** The meta state records which members were replaced by other data, and where an operator's choice of a primary gave up writes. */
+    SUBSTITUTE_MEMBERS(11),
     ;
 
     private final int since;

@@ -87,6 +87,7 @@ import dev.sluice.wire.internal.ReplicaReport;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -281,6 +282,15 @@ public record MetaWiring(
                         ReplicaErrors.HELP,
                         arguments -> String.join(
                                 "\n", errors.describe(isIncomplete(owner.state(), partitionAdmin, arguments))));
+        world.commands()
+                .register(
+                        "meta.diverged-copies",
+                        "- list the replica directories that are kept because they have writes that their partitions lack",
+                        arguments -> RemoteCommands.answer(Map.of(
+                                "copies",
+                                CompletableFuture.supplyAsync(registry::divergedCopies, loop::execute)
+                                        .orTimeout(4, TimeUnit.SECONDS)
+                                        .join())));
         new ForgetNodeRemoteCommand(owner, registry).register(world.commands());
         BalanceCommands.register(
                 world.commands(), config, () -> guardianDriver.moves().values(), ignoredApps);

@@ -63,6 +63,7 @@ import dev.sluice.replica.load.TransferSizing;
 import dev.sluice.replica.node.MissingDisks;
 import dev.sluice.replica.node.NodeIdentity;
 import dev.sluice.replica.node.NodeStream;
+import dev.sluice.replica.node.Provenance;
 import dev.sluice.replica.throttle.NodeThrottle;
 import java.io.IOException;
 import java.net.ServerSocket;
@@ -167,7 +168,17 @@ public final class ReplicaServer implements AutoCloseable {
         List<Path> usable = disks.usable().stream().map(DataDirectory::path).toList();
         mounts.remember(files, usable);
         NodeIdentity identity = NodeIdentity.startIncarnation(
-                files, usable, wanted.stream().map(DataDirectory::path).toList(), address, clock.wallMs());
+                files,
+                usable,
+                wanted.stream().map(DataDirectory::path).toList(),
+                Provenance.local(address),
+                clock.wallMs());
+        opened.push(() -> {
+            // A start may have failed because another process runs on the data.
+            if (started) {
+                identity.recordStop();
+            }
+        });
         disks.verifyDisksWith(identity::requireSameDisk);
         Supplier<ServerIdentity> serverIdentity =
                 () -> new ServerIdentity(identity.clusterId(), address, identity.incarnation(), identity.format());

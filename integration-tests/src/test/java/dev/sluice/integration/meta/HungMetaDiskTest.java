@@ -89,7 +89,7 @@ final class HungMetaDiskTest {
                 assertThat(logOf(follower)).doesNotContain("Transferring the leadership");
                 processes.requireAllRunning();
 
-                processes.killMetaServer(first);
+                processes.killMetaServer(leader(admin));
                 await().atMost(PATIENCE)
                         .untilAsserted(() -> assertThat(Doctor.run(layout.metaServers()))
                                 .contains("PROBLEM  cluster", dataOf(follower).resolve("journal") + " is hung or slow")

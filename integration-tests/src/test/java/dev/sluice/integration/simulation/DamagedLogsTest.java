@@ -68,7 +68,7 @@ final class DamagedLogsTest {
             assertThat(nodes)
                     .as("the rows that the operator gave up stay on a disk")
                     .anyMatch(node -> node.machine().disk().list(Path.of("/data")).stream()
-                            .anyMatch(name -> name.startsWith(partition.gpid() + ".") && name.endsWith(".err")));
+                            .anyMatch(name -> name.startsWith(partition.gpid() + ".") && name.endsWith(".diverged")));
         }
     }
 

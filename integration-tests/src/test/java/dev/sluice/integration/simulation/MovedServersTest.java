@@ -24,6 +24,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A replica server is its data, at any address, and discards no copy that may be the last. */
 @ExtendWith(QuietServers.class)
@@ -124,6 +126,92 @@ final class MovedServersTest {
         scenario.requireEverywhere("later");
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aStaleCloneWaitsForTheOriginalUnderEveryLeader(boolean isDropped) {
+        SimulatedNode original = primaryOfOneReplica();
+        SimulatedNode clone = cluster.addClone(original);
+        scenario.put("later", 0);
+        if (isDropped) {
+            scenario.drop(3_600);
+        }
+        original.kill();
+        cluster.journals().depose();
+
+        scenario.start(clone);
+        if (isDropped) {
+            scenario.recall();
+        }
+        clone.kill();
+        cluster.journals().depose();
+        scenario.start(clone);
+        scenario.run(5_000);
+        assertThat(scenario.diagnose().get(0))
+                .contains("outdated copy", "last ran at " + original.address(), "--node " + clone.address());
+
+        scenario.start(original);
+        scenario.requireEverywhere("later");
+    }
+
+    @Test
+    void staleClonesOfAllServersElectNoPrimary() {
+        List<SimulatedNode> clones = nodes.stream().map(cluster::addClone).toList();
+        scenario.put("later", 0);
+        nodes.forEach(SimulatedNode::kill);
+
+        clones.forEach(scenario::start);
+        scenario.run(5_000);
+        assertThat(cluster.state().partitions()).allMatch(Partition::waitsForElection);
+
+        nodes.forEach(scenario::start);
+        scenario.requireEverywhere("later");
+    }
+
+    @Test
+    void theOriginalOutlivesACloneThatAnOperatorChose() {
+        SimulatedNode original = primaryOfOneReplica();
+        SimulatedNode clone = cluster.addClone(original);
+        put(FIRST, original, "given up");
+        original.kill();
+        scenario.start(clone);
+        scenario.run(1_000);
+        cluster.disableInternalChecks();
+        cluster.state().partitions().stream()
+                .filter(Partition::waitsForElection)
+                .forEach(partition -> scenario.assignPrimary(partition.gpid(), clone));
+        scenario.run(1_000);
+        // The clone's decrees overtake the original's.
+        IntStream.range(0, 10).forEach(row -> put(FIRST, clone, "row " + row));
+        cluster.journals().depose();
+
+        scenario.start(original);
+        scenario.run(30_000);
+
+        assertThat(findSetAside(original).orElseThrow().toString()).endsWith(".diverged");
+    }
+
+    @Test
+    void anEmptyServerAtTheOldAddressGetsNeitherTheDrainNorThePartitions() {
+        SimulatedNode moving = primaryOfOneReplica();
+        SimulatedNode empty = cluster.addClone(moving);
+        empty.loseDisk();
+        HostPort old = moving.address();
+        moving.kill();
+        drain(moving);
+        cluster.readdress(List.of(moving, empty), List.of(subnet(2).get(0), old));
+
+        scenario.start(empty);
+        assertThat(cluster.state().isDraining(old)).isFalse();
+        cluster.journals().depose();
+        scenario.start(moving);
+
+        assertThat(cluster.state().nodes())
+                .filteredOn(Node::draining)
+                .extracting(Node::address)
+                .containsExactly(moving.address());
+        scenario.requireEverywhere("row");
+    }
+
     @Test
     void aStaleCloneDoesNotReplaceTheLastMember() {
         SimulatedNode original = primary();
@@ -195,6 +283,18 @@ final class MovedServersTest {
                 .filter(name -> name.startsWith(FIRST + "."))
                 .map(name -> Path.of("/data", name))
                 .findFirst();
+    }
+
+    private void put(Gpid gpid, SimulatedNode primary, String row) {
+        byte[] key = row.getBytes(UTF_8);
+        scenario.replica(primary.address(), gpid)
+                .write(List.of(new RowChange(key, StoredValue.of(0, 0, key))), (decree, error) -> {});
+        scenario.run(200);
+    }
+
+    private SimulatedNode primaryOfOneReplica() {
+        keepOneReplica();
+        return primary();
     }
 
     private void keepOneReplica() {

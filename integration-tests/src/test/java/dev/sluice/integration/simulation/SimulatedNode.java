@@ -33,6 +33,7 @@ import dev.sluice.replica.load.NodeLoads;
 import dev.sluice.replica.log.LogOptions;
 import dev.sluice.replica.log.SegmentedMutationLog;
 import dev.sluice.replica.node.NodeIdentity;
+import dev.sluice.replica.node.Provenance;
 import dev.sluice.replica.throttle.NodeThrottle;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -250,8 +251,9 @@ final class SimulatedNode {
 
     private void boot(SimulatedProcess process, Invariants invariants) throws IOException {
         DataDirectories disks = DataDirectories.open(machine.disk(), DATA, AVAILABLE_PERCENT_MIN);
+        List<Path> usable = disks.usable().stream().map(DataDirectory::path).toList();
         NodeIdentity begun = NodeIdentity.startIncarnation(
-                machine.disk(), disks.usable().stream().map(DataDirectory::path).toList(), address, process.wallMs());
+                machine.disk(), usable, usable, new Provenance(address, "boot of " + this), process.wallMs());
         identity = begun;
         RpcClient rpc = cluster.network()
                 .client(

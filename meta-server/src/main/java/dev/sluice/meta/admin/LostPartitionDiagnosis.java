@@ -1,6 +1,5 @@
 package dev.sluice.meta.admin;
 
-import dev.sluice.common.Ballot;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
@@ -101,13 +100,9 @@ final class LostPartitionDiagnosis {
                 .setDropTimeMs(droppedMs)
                 .setIsAlive(view.isLive(node))
                 .setIsCollected(replica != null)
-                .setBallot(replica == null ? UNKNOWN : ballotOfData(replica).number())
+                // Pegasus' tools rank copies by this ballot.
+                .setBallot(replica == null ? UNKNOWN : replica.ballotOfData().number())
                 .setLastCommittedDecree(replica == null ? UNKNOWN : replica.lastCommittedDecree())
                 .setLastPreparedDecree(replica == null ? UNKNOWN : replica.lastPreparedDecree());
-    }
-
-    /** Pegasus' tools rank copies by this ballot. The newest ballot that a replica has seen says nothing about its log. */
-    private static Ballot ballotOfData(ReplicaView replica) {
-        return replica.lastPreparedBallot().equals(Ballot.NONE) ? replica.ballot() : replica.lastPreparedBallot();
     }
 }

@@ -120,7 +120,7 @@ public final class NodeRestartPlanner {
         return now.members().equals(List.of(primary)) ? now : now.next(primary, List.of());
     }
 
-    /** Removes the arriving members that lack the replica, or lack mutations that another member has committed. */
+    /** Removes substitutes, and the arriving members that lack the replica, or lack mutations that another member has committed. */
     private static Configuration settleDropped(Partition partition, List<HostPort> suspects, ClusterView view) {
         Configuration now = partition.configuration();
         long committed = now.members().stream()
@@ -130,6 +130,7 @@ public final class NodeRestartPlanner {
                 .max()
                 .orElse(0);
         List<HostPort> kept = now.members().stream()
+                .filter(node -> !partition.substitutes().containsKey(node))
                 .filter(node -> !suspects.contains(node)
                         || view.findReplica(node, partition.gpid())
                                 .filter(replica -> replica.lastPreparedDecree() >= committed)

@@ -8,6 +8,7 @@ import dev.sluice.meta.state.Configuration;
 import dev.sluice.meta.state.MetaRecord;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Node;
+import dev.sluice.meta.state.NodeRun;
 import dev.sluice.meta.state.Partition;
 import dev.sluice.meta.state.PartitionRecord.PartitionsConfigured;
 import java.util.ArrayList;
@@ -22,6 +23,8 @@ import java.util.stream.Collectors;
  * <p>A replica cannot tell whether its own log is complete, because a log that was cut at a record boundary looks valid. At most one
  * replica is damaged, so the election waits for two <em>voters</em>: the members of the last configuration that accepted writes. The most
  * complete of their copies has every acknowledged write. "Empty" and "corrupt" count as answers.
+ *
+ * <p>A {@linkplain Partition#substitutes substitute} is such a damaged replica, so some other member must have a copy.
  */
 public final class PrimaryElection {
     private static final int QUORUM = 2;
@@ -73,6 +76,21 @@ public final class PrimaryElection {
 
     /** The voter with the most complete copy; empty while acknowledged writes may be missing from it. */
     Optional<HostPort> findWinner() {
+        return findMostComplete().filter(this::isProven);
+    }
+
+    private boolean isProven(HostPort best) {
+        List<HostPort> holders = holders();
+        return partition.substitutes().isEmpty()
+                || holders.isEmpty()
+                || holders.stream()
+                        .filter(node -> partition.configuration().hasMember(node)
+                                && !partition.substitutes().containsKey(node))
+                        .anyMatch(node ->
+                                !replica(node).isFailed() || replica(best).isFailed());
+    }
+
+    private Optional<HostPort> findMostComplete() {
         List<HostPort> awaited = awaited();
         List<HostPort> members = partition.configuration().members();
         // A single member commits alone what it had proposed before the others left, and clients may have read that.
@@ -105,6 +123,14 @@ public final class PrimaryElection {
                 ? "no complete copy is left on " + names(voters) + ": bring back a missing disk"
                 : "its members restarted and may have lost writes: start " + names(awaited)
                         + " (forget_node if its disk is lost)";
+        if (awaited.isEmpty() && !partition.substitutes().isEmpty()) {
+            cause = "no complete copy is known, because the data on "
+                    + names(List.copyOf(partition.substitutes().keySet()))
+                    + " was replaced, or may be an outdated copy: start the server with the original data, which last ran at "
+                    + names(partition.substitutes().values().stream()
+                            .map(NodeRun::address)
+                            .toList());
+        }
         return cause + describeOverride(partition.gpid(), view);
     }
 

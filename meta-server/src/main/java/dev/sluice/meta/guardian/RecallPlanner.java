@@ -64,6 +64,9 @@ public final class RecallPlanner {
         if (holders.isEmpty()) {
             return withoutHolders();
         }
+        if (partition.substitutes().keySet().containsAll(holders)) {
+            return new Suspended(new Suspension(partition.gpid(), now.members()));
+        }
         // The primary comes first, and so wins a tie.
         HostPort best = holders.stream()
                 .filter(this::hasNotRestarted)

@@ -65,6 +65,11 @@ public record ReplicaView(
                 false);
     }
 
+    /** The ballot of its last mutation, or an upper bound if its log is empty. */
+    public Ballot ballotOfData() {
+        return lastPreparedBallot.equals(Ballot.NONE) ? ballot : lastPreparedBallot;
+    }
+
     boolean isFailed() {
         return role == Role.ERROR;
     }

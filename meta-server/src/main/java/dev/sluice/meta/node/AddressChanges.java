@@ -3,10 +3,13 @@ package dev.sluice.meta.node;
 import dev.sluice.common.FormatFeature;
 import dev.sluice.common.HostPort;
 import dev.sluice.meta.guardian.NodeLiveness;
-import dev.sluice.meta.guardian.ReplicaView;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Node;
+import dev.sluice.meta.state.NodeRecord;
 import dev.sluice.meta.state.NodeRecord.NodeMoved;
+import dev.sluice.meta.state.NodeRecord.NodeReturned;
+import dev.sluice.meta.state.NodeRecord.NodeSubstituted;
+import dev.sluice.meta.state.NodeRun;
 import dev.sluice.wire.internal.AddressUse;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +22,8 @@ import java.util.stream.Stream;
  * takes that node's place once the previous process can no longer hold a lease, and then registers like any restarted server.
  *
  * <p>A cloned disk has run the same incarnation. If the original stays alive or has restarted since, the clone joins as a new server.
+ * Otherwise it takes the original's place, but only as a substitute, like an empty server at the original's address. The journal records
+ * substitutes, so that every later leader gives their places back to the original.
  */
 final class AddressChanges {
     private final Map<HostPort, NodeSession> sessions;
@@ -34,11 +39,39 @@ final class AddressChanges {
         this.graceMs = graceMs;
     }
 
-    /** A move that can be recorded now. */
-    Optional<NodeMoved> findNext(MetaState state) {
+    /** The next record that must precede the registration of an arriving server. */
+    Optional<NodeRecord> findNext(MetaState state) {
         return pending(state)
                 .filter(move -> FormatFeature.ADDRESS_CHANGES.isIn(state.format()) && isVacated(move.from(), state))
-                .findFirst();
+                .<NodeRecord>map(move -> move)
+                .findFirst()
+                .or(() -> sessions.values().stream()
+                        .filter(session -> FormatFeature.SUBSTITUTE_MEMBERS.isIn(state.format())
+                                && liveness.apply(session, state) == NodeLiveness.ARRIVING
+                                && hasAllWrites(session, session.run())
+                                && findPending(session, state).isEmpty())
+                        .flatMap(session ->
+                                findSubstitution(session, state).or(() -> findReturn(session, state)).stream())
+                        .findFirst());
+    }
+
+    private static Optional<NodeRecord> findSubstitution(NodeSession session, MetaState state) {
+        return state.findNode(session.address)
+                .filter(node -> !node.isForgotten() && !hasAllWrites(session, node.run()))
+                .map(node -> new NodeSubstituted(session.run(), hasRun(session, node.run())));
+    }
+
+    private static Optional<NodeRecord> findReturn(NodeSession session, MetaState state) {
+        Stream<NodeRun> awaited = state.partitions().stream()
+                .flatMap(partition -> partition.substitutes().values().stream())
+                .filter(run -> hasAllWrites(session, run));
+        Stream<NodeRun> drained = state.nodes().stream()
+                .filter(node -> !(node.address().equals(session.address) && node.draining()))
+                .flatMap(node -> Stream.ofNullable(node.drainedRun()))
+                .filter(run -> hasRun(session, run));
+        return Stream.concat(awaited, drained)
+                .findFirst()
+                .map(run -> new NodeReturned(run, session.run(), hasAllWrites(session, run)));
     }
 
     /** The moves of all servers that wait for one. */
@@ -64,7 +97,7 @@ final class AddressChanges {
     private static Optional<HostPort> findKnownAddress(NodeSession session, MetaState state) {
         for (AddressUse use : session.addresses) {
             List<HostPort> matches = state.nodes().stream()
-                    .filter(node -> hasRun(node, use))
+                    .filter(node -> !node.isForgotten() && includes(use, node.run()))
                     .map(Node::address)
                     .toList();
             if (!matches.isEmpty()) {
@@ -75,12 +108,23 @@ final class AddressChanges {
         return session.addresses.isEmpty() ? Optional.of(session.address) : Optional.empty();
     }
 
-    private static boolean hasRun(Node node, AddressUse use) {
-        return !node.isForgotten()
-                && use.getFirstIncarnation() <= node.incarnation()
-                && node.incarnation() <= use.getLastIncarnation()
-                && (!use.isSetAddress()
-                        || use.getAddress().equals(node.registeredAddress().toString()));
+    private static boolean hasRun(NodeSession session, NodeRun run) {
+        return session.addresses.stream().anyMatch(use -> includes(use, run));
+    }
+
+    /** Earlier releases give no proof. Data of one that recorded no address is trusted only where it ran. */
+    private static boolean hasAllWrites(NodeSession session, NodeRun run) {
+        return FormatFeature.SUBSTITUTE_MEMBERS.isIn(session.newestFormat)
+                && session.addresses.stream()
+                        .anyMatch(use -> includes(use, run)
+                                && !use.isMayLackWrites()
+                                && (use.isSetAddress() || run.address().equals(session.address)));
+    }
+
+    private static boolean includes(AddressUse use, NodeRun run) {
+        return use.getFirstIncarnation() <= run.incarnation()
+                && run.incarnation() <= use.getLastIncarnation()
+                && (!use.isSetAddress() || use.getAddress().equals(run.address().toString()));
     }
 
     /** True if the node that the state has at this address is certainly not running there. */
@@ -101,27 +145,15 @@ final class AddressChanges {
             return false;
         }
         if (isVacated(from, state)) {
-            return state.findNode(from).orElseThrow().incarnation() == original.incarnation
-                    && lacksWritesOf(original, session, state);
+            // A format without substitutes cannot keep the place of a last member, so the server must not take it.
+            return !FormatFeature.SUBSTITUTE_MEMBERS.isIn(state.format())
+                    && FormatFeature.ADDRESS_CHANGES.isIn(state.format())
+                    && !hasAllWrites(session, state.findNode(from).orElseThrow().run())
+                    && state.partitions().stream()
+                            .anyMatch(partition ->
+                                    partition.configuration().members().equals(List.of(from)));
         }
         // An open connection proves nothing: it outlives a machine that was unplugged.
         return original.isConnected() && original.lastHeardMs > session.arrivedMs + graceMs;
-    }
-
-    /** An election reveals a stale copy, unless the original was the last member of its partition. */
-    private static boolean lacksWritesOf(NodeSession original, NodeSession session, MetaState state) {
-        return original.replicas.entrySet().stream().anyMatch(reported -> {
-            ReplicaView copy = session.replicas.get(reported.getKey());
-            return copy != null
-                    && copy.role() != ReplicaView.Role.ERROR
-                    && copy.lastPreparedDecree() < reported.getValue().lastCommittedDecree()
-                    && (state.findApp(reported.getKey().appId())
-                                    .filter(app -> app.maxReplicaCount() == 1)
-                                    .isPresent()
-                            || state.findPartition(reported.getKey())
-                                    .filter(partition ->
-                                            partition.configuration().members().equals(List.of(original.address)))
-                                    .isPresent());
-        });
     }
 }

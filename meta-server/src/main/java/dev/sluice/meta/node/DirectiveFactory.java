@@ -89,7 +89,10 @@ final class DirectiveFactory {
         if (configuration.hasMember(node)) {
             checkpoints.findOrder(gpid, node).ifPresent(directive::setCheckpoint);
         }
-        if (!configuration.hasMember(node) && !learning.containsKey(node)) {
+        if (!configuration.hasMember(node)
+                && discards.mustKeepAside(state, partition, node, learning.containsKey(node))) {
+            directive.setGiveUp(true).setDiverged(true);
+        } else if (!configuration.hasMember(node) && !learning.containsKey(node)) {
             nonMemberLoadDirective(state, gpid).ifPresent(directive::setLoad);
             directive.setGiveUp(discards.maySetAside(state, partition, node));
         }

@@ -26,6 +26,18 @@ record DiscardRules(Map<HostPort, NodeSession> sessions, BiPredicate<NodeSession
     }
 
     /**
+     * True if a non-member has writes that an operator gave up, and must make way for the members' history. Its copy is never deleted.
+     * While no member serves, it stays in place, where the operator can still choose it.
+     */
+    boolean mustKeepAside(MetaState state, Partition partition, HostPort node, boolean learns) {
+        return findLiveReplica(state, node, partition)
+                        .filter(replica -> replica.role() != ReplicaView.Role.LEARNER
+                                && partition.hasGivenUp(replica.ballotOfData(), replica.lastPreparedDecree()))
+                        .isPresent()
+                && (learns || !confirmed(state, partition).isEmpty());
+    }
+
+    /**
      * For a copy that was set aside.
      *
      * @param learns whether its node is a learner of the partition, which may need the disk space to become the missing member

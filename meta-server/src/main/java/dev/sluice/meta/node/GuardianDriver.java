@@ -27,10 +27,13 @@ import dev.sluice.meta.state.Configuration;
 import dev.sluice.meta.state.LoadRecord;
 import dev.sluice.meta.state.MetaRecord;
 import dev.sluice.meta.state.MetaState;
+import dev.sluice.meta.state.NodeRecord;
 import dev.sluice.meta.state.NodeRecord.NodeDrainSet;
 import dev.sluice.meta.state.NodeRecord.NodeMoved;
 import dev.sluice.meta.state.NodeRecord.NodeRackSet;
 import dev.sluice.meta.state.NodeRecord.NodeRegistered;
+import dev.sluice.meta.state.NodeRecord.NodeReturned;
+import dev.sluice.meta.state.NodeRecord.NodeSubstituted;
 import dev.sluice.meta.state.Partition;
 import dev.sluice.meta.state.PartitionRecord.PartitionsConfigured;
 import dev.sluice.meta.state.PartitionRecord.PartitionsSuspended;
@@ -172,6 +175,20 @@ public final class GuardianDriver implements StateListener, ReportListener {
                 }
                 scheduleCheckOfAll();
             } else if (record instanceof NodeRegistered || record instanceof NodeMoved) {
+                scheduleCheckOfAll();
+            } else if (record instanceof NodeSubstituted substituted) {
+                LOG.warn(
+                        "{}: has {} the server that it replaces; partitions without another copy wait, see 'ls -d'",
+                        substituted.substitute().address(),
+                        substituted.isCopy()
+                                ? "a possibly outdated copy of the data of"
+                                : "neither the data nor any drain of");
+                scheduleCheckOfAll();
+            } else if (record instanceof NodeReturned returned) {
+                LOG.info(
+                        "{}: has the data that last ran at {}",
+                        returned.returned().address(),
+                        returned.absent().address());
                 scheduleCheckOfAll();
             } else if (record instanceof NodeDrainSet drain) {
                 LOG.info("{}: drain {}", drain.address(), drain.draining() ? "started" : "canceled");
@@ -333,11 +350,11 @@ public final class GuardianDriver implements StateListener, ReportListener {
     }
 
     private Decision<GuardianPlan> decide(MetaState state, List<Gpid> looked) {
-        Optional<NodeMoved> moved = registry.addressChanges().findNext(state);
-        if (moved.isPresent()) {
-            // Everything else is planned in the next round, with the new address.
+        Optional<NodeRecord> identified = registry.addressChanges().findNext(state);
+        if (identified.isPresent()) {
+            // Everything else is planned in the next round, once the server is identified.
             return Decision.record(
-                    GuardianPlan.nothing(nodesOf(registry.directives().learners())), moved.get());
+                    GuardianPlan.nothing(nodesOf(registry.directives().learners())), identified.get());
         }
         ClusterView before = registry.view(state);
         List<MetaRecord> records =

@@ -27,6 +27,7 @@ import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Node;
 import dev.sluice.meta.state.NodeRecord.NodeMoved;
 import dev.sluice.meta.state.NodeRecord.NodeRegistered;
+import dev.sluice.wire.WireGpid;
 import dev.sluice.wire.internal.Beat;
 import dev.sluice.wire.internal.BeatReply;
 import dev.sluice.wire.internal.ClusterOption;
@@ -40,12 +41,14 @@ import dev.sluice.wire.internal.NodeWelcome;
 import dev.sluice.wire.internal.ReplicaOnDisk;
 import dev.sluice.wire.internal.ReplicaReport;
 import dev.sluice.wire.internal.ReplicaRole;
+import dev.sluice.wire.internal.SetAsideCopy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -152,11 +155,19 @@ public final class NodeRegistry implements StateListener {
 
     private List<String> setAsideCopies(Gpid gpid) {
         String name = gpid.toString();
+        return setAsideCopies(copy -> copy.getGpid().equals(name));
+    }
+
+    private List<String> setAsideCopies(Predicate<SetAsideCopy> wanted) {
         return sessions.values().stream()
-                .flatMap(session -> session.setAside.stream()
-                        .filter(copy -> copy.getGpid().equals(name))
-                        .map(copy -> copy.getPath() + " on " + session.address))
+                .flatMap(session ->
+                        session.setAside.stream().filter(wanted).map(copy -> copy.getPath() + " on " + session.address))
                 .toList();
+    }
+
+    /** The replica directories that were set aside with writes that the members lack. Must be called on the event loop. */
+    public List<String> divergedCopies() {
+        return setAsideCopies(SetAsideCopy::isDiverged);
     }
 
     AddressChanges addressChanges() {
@@ -535,7 +546,13 @@ public final class NodeRegistry implements StateListener {
             session.setAside = report.getSetAside();
         }
         if (report.getRemoved() != null) {
-            report.getRemoved().forEach(gpid -> session.forget(Wire.gpid(gpid)));
+            for (WireGpid removed : report.getRemoved()) {
+                Gpid gpid = Wire.gpid(removed);
+                session.forget(gpid);
+                if (directives.learners().getOrDefault(gpid, Map.of()).containsKey(session.address)) {
+                    directives.refresh(List.of(gpid));
+                }
+            }
         }
         if (report.isSetEpochs()) {
             report.getEpochs()

@@ -7,6 +7,7 @@ import dev.sluice.common.rpc.RpcStream;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.meta.guardian.NodeCapacity;
 import dev.sluice.meta.guardian.ReplicaView;
+import dev.sluice.meta.state.NodeRun;
 import dev.sluice.wire.internal.AddressUse;
 import dev.sluice.wire.internal.Directives;
 import dev.sluice.wire.internal.DiskReport;
@@ -76,6 +77,10 @@ final class NodeSession {
     NodeSession(HostPort address, long nowMs) {
         this.address = address;
         this.lastHeardMs = nowMs;
+    }
+
+    NodeRun run() {
+        return new NodeRun(address, incarnation);
     }
 
     boolean isConnected() {

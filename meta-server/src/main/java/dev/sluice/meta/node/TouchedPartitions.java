@@ -7,6 +7,7 @@ import dev.sluice.meta.state.LoadRecord;
 import dev.sluice.meta.state.MetaRecord;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.NodeRecord.NodeMoved;
+import dev.sluice.meta.state.NodeRecord.NodeReturned;
 import dev.sluice.meta.state.PartitionRecord.PartitionsConfigured;
 import dev.sluice.meta.state.PartitionRecord.PartitionsSuspended;
 import java.util.Collection;
@@ -27,6 +28,10 @@ final class TouchedPartitions {
             } else if (record instanceof NodeMoved moved) {
                 after.partitions().stream()
                         .filter(partition -> partition.dependsOn(moved.from()) || partition.dependsOn(moved.to()))
+                        .forEach(partition -> touched.add(partition.gpid()));
+            } else if (record instanceof NodeReturned returned) {
+                before.partitions().stream()
+                        .filter(partition -> partition.substitutes().containsValue(returned.absent()))
                         .forEach(partition -> touched.add(partition.gpid()));
             } else if (record instanceof AppRecord app) {
                 before.partitionsOf(app.appId()).forEach(partition -> touched.add(partition.gpid()));

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonTypeName;
 import dev.sluice.bulkload.load.app.AppLoad;
 import dev.sluice.common.FormatFeature;
 import dev.sluice.common.HostPort;
+import java.util.function.UnaryOperator;
 
 /** Journal records about replica servers. */
 public sealed interface NodeRecord extends MetaRecord {
@@ -23,7 +24,8 @@ public sealed interface NodeRecord extends MetaRecord {
                     atMs,
                     known == null ? "" : known.rack(),
                     known != null && known.draining(),
-                    null));
+                    null,
+                    known == null ? null : known.drainedRun()));
         }
     }
 
@@ -35,32 +37,87 @@ public sealed interface NodeRecord extends MetaRecord {
     record NodeMoved(HostPort from, HostPort to) implements NodeRecord {
         @Override
         public MetaState replayOn(MetaState state) {
+            UnaryOperator<HostPort> exchange = Partition.exchange(from, to);
             MetaState next = state.withNode(state.requireNode(from).at(to));
             Node displaced = state.findNode(to).orElse(null);
             next = displaced == null ? next.withoutNode(from) : next.withNode(displaced.at(from));
             for (AppLoad load : state.loads().byApp().values()) {
-                next = next.withLoads(next.loads().with(load.renamed(this::exchange)));
+                next = next.withLoads(next.loads().with(load.renamed(exchange)));
             }
             for (Partition partition : state.partitions()) {
                 if (partition.dependsOn(from) || partition.dependsOn(to)) {
-                    next = next.withPartition(partition.renamed(this::exchange).withNextBallot());
+                    next = next.withPartition(partition.renamed(exchange).withNextBallot());
                 } else if (!partition.lastDrops().isEmpty()) {
-                    next = next.withPartition(partition.renamed(this::exchange));
+                    next = next.withPartition(partition.renamed(exchange));
                 }
             }
             return next;
         }
 
-        private HostPort exchange(HostPort node) {
-            if (node.equals(from)) {
-                return to;
+        @Override
+        public int since() {
+            return FormatFeature.ADDRESS_CHANGES.since();
+        }
+    }
+
+    /**
+     * A server has arrived in the place of a registered one, without proof that it has all of that server's writes. The partitions
+     * remember whose place it holds.
+     *
+     * @param isCopy whether its data is at least a copy of that server's, which inherits the drain
+     */
+    @JsonTypeName("node_substituted")
+    record NodeSubstituted(NodeRun substitute, boolean isCopy) implements NodeRecord {
+        @Override
+        public MetaState replayOn(MetaState state) {
+            Node absent = state.requireNode(substitute.address());
+            MetaState next = state.withNode(Node.arriving(substitute, absent)
+                    .withDrain(isCopy && absent.draining(), absent.draining() ? absent.run() : absent.drainedRun()));
+            for (Partition partition : state.partitions()) {
+                if (partition.dependsOn(absent.address())) {
+                    next = next.withPartition(partition.withSubstitute(absent.address(), absent.run()));
+                }
             }
-            return node.equals(to) ? from : node;
+            return next;
         }
 
         @Override
         public int since() {
-            return FormatFeature.ADDRESS_CHANGES.since();
+            return FormatFeature.SUBSTITUTE_MEMBERS.since();
+        }
+    }
+
+    /**
+     * The data of a server that was substituted is back, and gets that server's drain.
+     *
+     * @param isComplete whether it provably has all writes of {@code absent}, and so takes the places that substitutes still hold
+     */
+    @JsonTypeName("node_returned")
+    record NodeReturned(NodeRun absent, NodeRun returned, boolean isComplete) implements NodeRecord {
+        @Override
+        public MetaState replayOn(MetaState state) {
+            MetaState next = state;
+            boolean drains = false;
+            for (Node node : state.nodes()) {
+                if (absent.equals(node.drainedRun())) {
+                    drains = true;
+                    next = next.withNode(node.withDrain(node.draining(), null));
+                }
+            }
+            Node node =
+                    Node.arriving(returned, next.findNode(returned.address()).orElse(null));
+            next = next.withNode(node.withDrain(drains || node.draining(), node.drainedRun()));
+            for (Partition partition : state.partitions()) {
+                if (isComplete && partition.substitutes().containsValue(absent)) {
+                    next = next.withPartition(partition.withReturned(absent, returned.address()));
+                }
+            }
+            return next;
+        }
+
+        @Override
+        public int since() {
+            return FormatFeature.SUBSTITUTE_MEMBERS.since();
         }
     }
 
@@ -71,7 +128,13 @@ public sealed interface NodeRecord extends MetaRecord {
         public MetaState replayOn(MetaState state) {
             Node node = state.requireNode(address);
             return state.withNode(new Node(
-                    address, node.incarnation(), node.registeredMs(), rack, node.draining(), node.movedFrom()));
+                    address,
+                    node.incarnation(),
+                    node.registeredMs(),
+                    rack,
+                    node.draining(),
+                    node.movedFrom(),
+                    node.drainedRun()));
         }
 
         @Override
@@ -86,8 +149,7 @@ public sealed interface NodeRecord extends MetaRecord {
         @Override
         public MetaState replayOn(MetaState state) {
             Node node = state.requireNode(address);
-            return state.withNode(new Node(
-                    address, node.incarnation(), node.registeredMs(), node.rack(), draining, node.movedFrom()));
+            return state.withNode(node.withDrain(draining, draining ? node.drainedRun() : null));
         }
 
         @Override

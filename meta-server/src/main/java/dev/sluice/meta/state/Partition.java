@@ -7,7 +7,10 @@ import dev.sluice.common.Ballot;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -16,14 +19,27 @@ import org.jspecify.annotations.Nullable;
  *
  * @param lastDrops newest last, at most {@link #LAST_DROPS_MAX}; never includes a current member
  * @param voters while the partition is suspended, the members of its last configuration that accepted writes; otherwise empty
+ * @param substitutes the members and voters that may lack writes because their data was replaced, each with the server that had the
+ *     writes; empty again with the next configuration
+ * @param forks newest last, at most {@link #FORKS_MAX}
  */
 public record Partition(
         Configuration configuration,
         List<Drop> lastDrops,
 
         @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
-        List<HostPort> voters) {
+        List<HostPort> voters,
+
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
+        Map<HostPort, NodeRun> substitutes,
+
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
+        List<Fork> forks) {
     static final int LAST_DROPS_MAX = 6;
+    private static final int FORKS_MAX = 16;
+
+    /** Under this ballot, an operator restarted the partition from a copy that ended at this decree. */
+    public record Fork(Ballot ballot, long decree) {}
 
     /**
      * The removal of a node from the configuration.
@@ -35,10 +51,13 @@ public record Partition(
     public Partition {
         lastDrops = List.copyOf(lastDrops);
         voters = List.copyOf(voters);
+        substitutes = substitutes.isEmpty() ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(substitutes));
+        forks = List.copyOf(forks);
     }
 
     static Partition unconfigured(Gpid gpid) {
-        return new Partition(new Configuration(gpid, Ballot.NONE, null, List.of()), List.of(), List.of());
+        return new Partition(
+                new Configuration(gpid, Ballot.NONE, null, List.of()), List.of(), List.of(), Map.of(), List.of());
     }
 
     public Gpid gpid() {
@@ -72,7 +91,45 @@ public record Partition(
         return configuration.hasMember(node) || voters.contains(node);
     }
 
+    /** True if a copy whose last mutation has this ballot and decree has writes that an operator gave up. */
+    public boolean hasGivenUp(Ballot lastBallot, long lastDecree) {
+        return forks.stream().anyMatch(fork -> lastBallot.isOlderThan(fork.ballot()) && lastDecree > fork.decree());
+    }
+
+    Partition forkedAt(long decree) {
+        List<Fork> next = new ArrayList<>(forks.subList(Math.max(0, forks.size() - FORKS_MAX + 1), forks.size()));
+        next.add(new Fork(ballot(), decree));
+        return new Partition(configuration, lastDrops, voters, substitutes, next);
+    }
+
+    /** A substitute never served the partition, so one that replaces it stands for the same server. */
+    Partition withSubstitute(HostPort node, NodeRun absent) {
+        Map<HostPort, NodeRun> next = new TreeMap<>(substitutes);
+        next.putIfAbsent(node, absent);
+        return new Partition(configuration, lastDrops, voters, next, forks);
+    }
+
+    /** Gives the place of the absent server's substitute to {@code node}. */
+    Partition withReturned(NodeRun absent, HostPort node) {
+        HostPort substitute = substitutes.keySet().stream()
+                .filter(each -> absent.equals(substitutes.get(each)))
+                .findFirst()
+                .orElseThrow();
+        Map<HostPort, NodeRun> others = new TreeMap<>(substitutes);
+        others.remove(substitute);
+        return new Partition(configuration, lastDrops, voters, others, forks)
+                .renamed(exchange(substitute, node))
+                .withNextBallot();
+    }
+
+    static UnaryOperator<HostPort> exchange(HostPort one, HostPort other) {
+        Map<HostPort, HostPort> opposite = one.equals(other) ? Map.of() : Map.of(one, other, other, one);
+        return node -> opposite.getOrDefault(node, node);
+    }
+
     Partition renamed(UnaryOperator<HostPort> address) {
+        Map<HostPort, NodeRun> renamed = new TreeMap<>();
+        substitutes.forEach((node, absent) -> renamed.put(address.apply(node), absent));
         HostPort primary = primary();
         return new Partition(
                 new Configuration(
@@ -83,11 +140,13 @@ public record Partition(
                 lastDrops.stream()
                         .map(drop -> new Drop(address.apply(drop.node()), drop.atMs()))
                         .toList(),
-                voters.stream().map(address).toList());
+                voters.stream().map(address).toList(),
+                renamed,
+                forks);
     }
 
     Partition suspendedFor(List<HostPort> awaitedVoters) {
-        return new Partition(configuration, lastDrops, awaitedVoters).withNextBallot();
+        return new Partition(configuration, lastDrops, awaitedVoters, substitutes, forks).withNextBallot();
     }
 
     Partition configuredAs(Configuration next, long atMs) {
@@ -106,10 +165,20 @@ public record Partition(
                 drops.add(new Drop(member, atMs));
             }
         }
-        return new Partition(next, drops.subList(Math.max(0, drops.size() - LAST_DROPS_MAX), drops.size()), List.of());
+        return new Partition(
+                next,
+                drops.subList(Math.max(0, drops.size() - LAST_DROPS_MAX), drops.size()),
+                List.of(),
+                Map.of(),
+                forks);
     }
 
     Partition withNextBallot() {
-        return new Partition(new Configuration(gpid(), ballot().next(), primary(), secondaries()), lastDrops, voters);
+        return new Partition(
+                new Configuration(gpid(), ballot().next(), primary(), secondaries()),
+                lastDrops,
+                voters,
+                substitutes,
+                forks);
     }
 }

@@ -30,6 +30,20 @@ public sealed interface PartitionRecord extends MetaRecord {
         }
     }
 
+    /** An operator has just restarted the partition from a copy that ends at {@code decree}. Other copies may have later writes. */
+    @JsonTypeName("partition_forked")
+    record PartitionForked(Gpid gpid, long decree) implements PartitionRecord {
+        @Override
+        public MetaState replayOn(MetaState state) {
+            return state.withPartition(state.requirePartition(gpid).forkedAt(decree));
+        }
+
+        @Override
+        public int since() {
+            return FormatFeature.SUBSTITUTE_MEMBERS.since();
+        }
+    }
+
     /** All members of these partitions have stopped. Each gets a new ballot, and serves nothing until its next configuration. */
     @JsonTypeName("partitions_suspended")
     record PartitionsSuspended(List<Suspension> suspensions) implements PartitionRecord {

@@ -371,7 +371,10 @@ class JournalEntryTest {
                                     600,
                                     true,
                                     5L,
-                                    TableSize.counted(3, List.of("city")).withSchemaless(true))))));
+                                    TableSize.counted(3, List.of("city")).withSchemaless(true))))),
+            new NodeRecord.NodeSubstituted(new NodeRun(N2, 79), false),
+            new NodeRecord.NodeReturned(new NodeRun(N1, 78), new NodeRun(N1, 80), true),
+            new PartitionRecord.PartitionForked(new Gpid(1001, 0), 5));
 
     @Test
     void everyRecordIsReadBackAsItWasWritten() {
@@ -414,7 +417,7 @@ class JournalEntryTest {
         Set<String> ofTheSixth =
                 Set.of("CheckpointPaused", "ScheduleSet", "CheckpointsMarkedForDeletion", "CheckpointsDeleted");
         for (MetaRecord record : ONE_OF_EACH) {
-            if (record.toString().contains("isSchemaless=true")) {
+            if (record.toString().matches(".*(isSchemaless=true|NodeSubstituted|NodeReturned|PartitionForked).*")) {
                 assertThat(new JournalEntry(1, 1, List.of(record)).format()).isEqualTo(11);
                 continue;
             }

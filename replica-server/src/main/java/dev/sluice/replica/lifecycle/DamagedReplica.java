@@ -11,6 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /** A replica on disk that cannot be opened, or was taken out of service. */
 final class DamagedReplica {
+    private static final String DIVERGED = "taken out of service with writes that the primary lacks";
+
     private final ReplicaDirectory directory;
     /** Null if the identity was not read. */
     private final ReplicaDirectory.@Nullable Identity identity;
@@ -57,8 +59,12 @@ final class DamagedReplica {
     }
 
     /** A replica that was open and must be rebuilt by learning. */
-    static DamagedReplica takenOutOfService(ReplicaDirectory directory) {
-        return new DamagedReplica(directory, null, "taken out of service", false, false);
+    static DamagedReplica takenOutOfService(ReplicaDirectory directory, boolean hasDiverged) {
+        return new DamagedReplica(directory, null, hasDiverged ? DIVERGED : "taken out of service", false, false);
+    }
+
+    boolean hasDiverged() {
+        return message.equals(DIVERGED);
     }
 
     Path path() {

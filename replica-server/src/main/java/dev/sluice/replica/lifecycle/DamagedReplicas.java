@@ -52,6 +52,7 @@ final class DamagedReplicas {
     /** Closes an open replica and registers it as damaged, so that it is rebuilt by learning. */
     void takeOutOfService(Replica replica, PartitionDirective directive) {
         Gpid gpid = replica.gpid();
+        boolean hasDiverged = replica.hasDiverged();
         release(
                 replica,
                 directive,
@@ -60,7 +61,7 @@ final class DamagedReplicas {
                     table.putDamaged(
                             gpid,
                             DamagedReplica.takenOutOfService(
-                                    new ReplicaDirectory(services.storage().files(), replica.path())));
+                                    new ReplicaDirectory(services.storage().files(), replica.path()), hasDiverged));
                     table.settle(gpid);
                 }));
     }

@@ -175,7 +175,9 @@ final class ReplicaCreator {
             damage.markMovedAside();
             services.storage().files().deleteTree(path);
         } else {
-            garbage.moveAside(damage.path(), ReplicaDirectoryTrash.Kind.DAMAGED);
+            garbage.moveAside(
+                    damage.path(),
+                    damage.hasDiverged() ? ReplicaDirectoryTrash.Kind.DIVERGED : ReplicaDirectoryTrash.Kind.DAMAGED);
             damage.markMovedAside();
         }
     }

@@ -65,7 +65,9 @@ public final class ReplicaDirectoryTrash {
         /** The leader removed the replica. */
         GIVEN_UP(".gar"),
         /** The replica is damaged and was replaced. */
-        DAMAGED(".err");
+        DAMAGED(".err"),
+        /** The replica has writes that the members lack. Only an operator deletes it. */
+        DIVERGED(".diverged");
 
         private final String suffix;
 
@@ -94,11 +96,18 @@ public final class ReplicaDirectoryTrash {
     void moveAside(Path replica, Kind kind) throws IOException {
         String stamp = (clock.agreedMs().isPresent() ? "" : UNDATED) + control.wallMs();
         Path aside = rename(replica, replica.getFileName() + "." + stamp + kind.suffix);
-        LOG.info(
-                "Renamed {} to {}; it will be deleted in {} s, or later if its partition lacks members then",
-                replica,
-                aside,
-                delayMs(kind) / 1000);
+        if (kind == Kind.DIVERGED) {
+            LOG.warn(
+                    "Renamed {} to {}; it has writes that its partition lacks, and stays until you delete it",
+                    replica,
+                    aside);
+        } else {
+            LOG.info(
+                    "Renamed {} to {}; it will be deleted in {} s, or later if its partition lacks members then",
+                    replica,
+                    aside,
+                    delayMs(kind) / 1000);
+        }
         track(aside, kind);
     }
 
@@ -116,7 +125,8 @@ public final class ReplicaDirectoryTrash {
     public List<SetAsideCopy> copies() {
         return copies.entrySet().stream()
                 .map(copy -> new SetAsideCopy(
-                        copy.getValue().toString(), copy.getKey().toString()))
+                                copy.getValue().toString(), copy.getKey().toString())
+                        .setDiverged(copy.getKey().toString().endsWith(Kind.DIVERGED.suffix)))
                 .toList();
     }
 
@@ -160,6 +170,16 @@ public final class ReplicaDirectoryTrash {
     }
 
     private void checkExpiry(Path garbage, Kind kind) {
+        if (kind == Kind.DIVERGED) {
+            maintenance.apply(garbage).execute(() -> {
+                if (files.exists(garbage)) {
+                    scheduleExpiryCheck(garbage, kind, RETRY_MS);
+                } else {
+                    copies.remove(garbage);
+                }
+            });
+            return;
+        }
         OptionalLong agreedMs = clock.agreedMs();
         if (agreedMs.isEmpty()) {
             scheduleExpiryCheck(garbage, kind, CHECK_INTERVAL_MS);

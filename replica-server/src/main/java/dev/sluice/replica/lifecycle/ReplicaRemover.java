@@ -93,7 +93,9 @@ final class ReplicaRemover {
                     e);
         }
         try {
-            garbage.moveAside(path, ReplicaDirectoryTrash.Kind.GIVEN_UP);
+            garbage.moveAside(
+                    path,
+                    directive.isDiverged() ? ReplicaDirectoryTrash.Kind.DIVERGED : ReplicaDirectoryTrash.Kind.GIVEN_UP);
             LOG.info("{}: replica removed as directed by the meta leader (ballot {})", gpid, directive.getBallot());
         } catch (IOException e) {
             LOG.error("{}: {} cannot be renamed; the replica will be found again at the next startup", gpid, path, e);

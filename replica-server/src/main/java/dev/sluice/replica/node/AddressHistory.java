@@ -8,29 +8,57 @@ import dev.sluice.wire.internal.AddressUse;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * The addresses at which a node's data has run, with the incarnations at each, newest first. The node cannot know which incarnation the
  * meta leader registered last, but it is among these, so the leader recognizes the data at any address.
+ *
+ * <p>Each incarnation has its own entry, so that a copy never claims one that only its original ran. The oldest entries of an address
+ * are merged when the history is full.
  */
 record AddressHistory(List<AddressUse> uses) {
     private static final String FIELD = "addresses";
-    private static final int USES_MAX = 16;
+    private static final String MAY_LACK_WRITES = "may_lack_writes";
+    private static final int USES_MAX = 64;
 
     /**
      * Continues the history in the identity files of the data directories. A disk may be stale or come from another server, so the newest
      * file counts, preferably one that was written at this address.
+     *
+     * @param isComplete whether the data provably has all writes of its last incarnation
      */
-    static AddressHistory next(List<JsonNode> files, HostPort self, long incarnation) {
+    static AddressHistory next(List<JsonNode> files, HostPort self, long incarnation, boolean isComplete) {
         List<AddressUse> uses = new ArrayList<>();
         files.stream()
                 .map(AddressHistory::read)
                 .max(Comparator.comparing((List<AddressUse> each) -> isAt(each.get(0), self))
                         .thenComparingLong(each -> each.get(0).getLastIncarnation()))
                 .ifPresent(uses::addAll);
-        long first = !uses.isEmpty() && isAt(uses.get(0), self) ? uses.remove(0).getFirstIncarnation() : incarnation;
-        uses.add(0, new AddressUse(first, incarnation).setAddress(self.toString()));
+        if (!isComplete) {
+            uses.forEach(use -> use.setMayLackWrites(true));
+        }
+        uses.add(0, new AddressUse(incarnation, incarnation).setAddress(self.toString()));
+        for (int i = uses.size() - 1; i > 1 && uses.size() > USES_MAX; i--) {
+            AddressUse older = uses.get(i);
+            AddressUse newer = uses.get(i - 1);
+            if (Objects.equals(older.getAddress(), newer.getAddress())
+                    && older.isMayLackWrites() == newer.isMayLackWrites()) {
+                newer.setFirstIncarnation(uses.remove(i).getFirstIncarnation());
+            }
+        }
         return new AddressHistory(uses.stream().limit(USES_MAX).toList());
+    }
+
+    /** For replicas that have lost all identity files: they belong to the server that had this address. */
+    static AddressHistory rebuilt(HostPort self, long incarnation) {
+        return new AddressHistory(List.of(new AddressUse(0, incarnation).setAddress(self.toString())));
+    }
+
+    /** True if the identity file was written at another address. */
+    static boolean ranElsewhere(JsonNode file, HostPort self) {
+        AddressUse last = read(file).get(0);
+        return last.isSetAddress() && !isAt(last, self);
     }
 
     void writeTo(ObjectNode file) {
@@ -40,6 +68,9 @@ record AddressHistory(List<AddressUse> uses) {
                     array.addObject().put("first", use.getFirstIncarnation()).put("last", use.getLastIncarnation());
             if (use.isSetAddress()) {
                 entry.put("address", use.getAddress());
+            }
+            if (use.isMayLackWrites()) {
+                entry.put(MAY_LACK_WRITES, true);
             }
         }
     }
@@ -51,6 +82,9 @@ record AddressHistory(List<AddressUse> uses) {
             uses.add(new AddressUse(
                             entry.path("first").asLong(), entry.path("last").asLong())
                     .setAddress(entry.path("address").textValue()));
+            if (entry.path(MAY_LACK_WRITES).asBoolean()) {
+                uses.get(uses.size() - 1).setMayLackWrites(true);
+            }
         }
         long last = file.path("incarnation").asLong();
         return uses.isEmpty() ? List.of(new AddressUse(last, last)) : uses;

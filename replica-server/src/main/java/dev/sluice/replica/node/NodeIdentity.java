@@ -46,6 +46,7 @@ public final class NodeIdentity {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String FILE = "node.json";
     private static final long RAISE_MS_MAX = 1_000;
+    private static final long STOP_MS_MAX = 3_000;
 
     private final FileSystem files;
     /** The id of each directory, which stays with the disk wherever it is mounted. */
@@ -59,6 +60,8 @@ public final class NodeIdentity {
     private final Map<Path, FileSystem.Stat> atStartup = new HashMap<>();
     private final long incarnation;
     private final AddressHistory addresses;
+    private final Provenance provenance;
+    private volatile boolean hasStopped;
     private volatile String clusterId;
     private volatile int format;
     private volatile Executor writer = Runnable::run;
@@ -72,7 +75,9 @@ public final class NodeIdentity {
             String clusterId,
             long incarnation,
             AddressHistory addresses,
+            Provenance provenance,
             int format) {
+        this.provenance = provenance;
         this.addresses = addresses;
         this.files = files;
         this.directories = directories;
@@ -86,7 +91,7 @@ public final class NodeIdentity {
     /** Starts an incarnation for which all configured directories are usable. */
     public static NodeIdentity startIncarnation(FileSystem files, List<Path> paths, HostPort self, long wallMs)
             throws IOException {
-        return startIncarnation(files, paths, paths, self, wallMs);
+        return startIncarnation(files, paths, paths, new Provenance(self, ""), wallMs);
     }
 
     /**
@@ -96,10 +101,12 @@ public final class NodeIdentity {
      * @param paths the usable ones of the {@code configured} directories
      */
     public static NodeIdentity startIncarnation(
-            FileSystem files, List<Path> paths, List<Path> configured, HostPort self, long wallMs) throws IOException {
+            FileSystem files, List<Path> paths, List<Path> configured, Provenance provenance, long wallMs)
+            throws IOException {
         String clusterId = "";
         Path clusterFoundIn = null;
         long last = 0;
+        boolean isComplete = true;
         int format = FormatVersions.FIRST;
         Map<Path, String> directories = new LinkedHashMap<>();
         Set<String> known = new TreeSet<>();
@@ -128,6 +135,7 @@ public final class NodeIdentity {
                     clusterFoundIn = path;
                 }
                 intact.add(json);
+                isComplete &= provenance.isComplete(json, files, path.resolve(FILE));
                 last = Math.max(last, json.path("incarnation").asLong());
                 format = Math.max(format, json.path("format_version").asInt());
                 name = json.path("directory").asText();
@@ -148,7 +156,10 @@ public final class NodeIdentity {
                 usedPaths,
                 clusterId,
                 incarnation,
-                AddressHistory.next(intact, self, incarnation),
+                intact.isEmpty() && !clustersOfReplicas.isEmpty()
+                        ? AddressHistory.rebuilt(provenance.self(), incarnation)
+                        : AddressHistory.next(intact, provenance.self(), incarnation, isComplete),
+                provenance,
                 format);
         int number = 0;
         for (Map.Entry<Path, String> each : directories.entrySet()) {
@@ -299,7 +310,20 @@ public final class NodeIdentity {
         }
     }
 
-    private void write(String cluster, int formatVersion) throws IOException {
+    /** Records that this incarnation writes no more, which proves later copies complete. Gives up on a hung disk. */
+    public void recordStop() throws InterruptedException, ExecutionException, TimeoutException {
+        FutureTask<Boolean> task = new FutureTask<>(() -> {
+            hasStopped = true;
+            write(clusterId, format);
+            return true;
+        });
+        Thread thread = new Thread(task, "replica-stop-" + provenance.self().port());
+        thread.setDaemon(true);
+        thread.start();
+        task.get(STOP_MS_MAX, TimeUnit.MILLISECONDS);
+    }
+
+    private synchronized void write(String cluster, int formatVersion) throws IOException {
         for (Path directory : directories.keySet()) {
             // Otherwise an empty mount point would pass for the disk.
             if (isSameDisk(directory)) {
@@ -319,14 +343,11 @@ public final class NodeIdentity {
         if (FormatFeature.DATA_DIRECTORY_PATHS.isIn(formatVersion)) {
             usedPaths.forEach(json.putArray("paths")::add);
         }
-        write(directory, ChecksummedJson.encode(json));
-    }
-
-    private void write(Path directory, byte[] json) throws IOException {
         Path temporary = directory.resolve(FILE + ".tmp");
         files.delete(temporary);
         try (FileSystem.File file = files.create(temporary)) {
-            file.write(ByteBuffer.wrap(json), 0);
+            provenance.writeTo(json, files, temporary, hasStopped);
+            file.write(ByteBuffer.wrap(ChecksummedJson.encode(json)), 0);
             file.sync();
         }
         files.rename(temporary, directory.resolve(FILE));

@@ -21,10 +21,10 @@ class AddressHistoryTest {
             start(A, incarnation);
         }
         assertThat(start(B, 200))
-                .containsExactly(
+                .startsWith(
                         new AddressUse(200, 200).setAddress(B.toString()),
-                        new AddressUse(10, 100).setAddress(A.toString()),
-                        new AddressUse(7, 7));
+                        new AddressUse(100, 100).setAddress(A.toString()))
+                .endsWith(new AddressUse(10, 39).setAddress(A.toString()), new AddressUse(7, 7));
     }
 
     @Test
@@ -32,11 +32,11 @@ class AddressHistoryTest {
         for (long incarnation = 10; incarnation <= 100; incarnation++) {
             start(incarnation % 2 == 0 ? A : B, incarnation);
         }
-        assertThat(start(B, 200)).hasSize(16);
+        assertThat(start(B, 200)).hasSize(64);
     }
 
     private List<AddressUse> start(HostPort address, long incarnation) {
-        AddressHistory history = AddressHistory.next(List.of(file), address, incarnation);
+        AddressHistory history = AddressHistory.next(List.of(file), address, incarnation, true);
         history.writeTo(file);
         return history.uses();
     }

@@ -145,7 +145,7 @@ class MissingDisksTest {
         List<Path> usable =
                 Stream.of(configured).filter(path -> !refused.contains(path)).toList();
         NodeIdentity identity = NodeIdentity.startIncarnation(
-                files, usable, List.of(configured), new HostPort("127.0.0.1", 34801), ++wallMs);
+                files, usable, List.of(configured), new Provenance(new HostPort("127.0.0.1", 34801), ""), ++wallMs);
         identity.raiseFormat(format);
         lacksDirectories = identity.lacksDirectories();
         return refused;

@@ -1,0 +1,64 @@
+package dev.sluice.replica.node;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.sluice.common.HostPort;
+import dev.sluice.common.file.FileSystem;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Objects;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tells whether a data directory has all writes of the process that last ran on it, or may be a copy from while that process ran.
+ *
+ * <p>A clean shutdown is proof, in every later copy too. After a crash, the files must be the very same. A copy of the files has other
+ * inodes. A copy of the block device keeps them, so at a new address the device and the kernel's boot id must be unchanged too.
+ *
+ * @param bootId empty if unknown
+ */
+public record Provenance(HostPort self, String bootId) {
+    private static final Logger LOG = LoggerFactory.getLogger(Provenance.class);
+    private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
+    private static final String STOPPED = "stopped";
+    private static final String INODES = "inodes";
+    private static final String DEVICE = "device";
+
+    /** For a server on this machine. */
+    public static Provenance local(HostPort self) {
+        try {
+            return new Provenance(self, Files.readString(BOOT_ID).strip());
+        } catch (IOException e) {
+            LOG.debug("This system has no boot id, so only a clean shutdown proves that moved data is complete", e);
+            return new Provenance(self, "");
+        }
+    }
+
+    /** Adds the evidence to the content of an identity file, which must exist already. */
+    void writeTo(ObjectNode content, FileSystem files, Path file, boolean hasStopped) throws IOException {
+        content.put(STOPPED, hasStopped).put(INODES, inodes(files, file)).put(DEVICE, device(files, file));
+    }
+
+    /** Earlier releases leave no evidence, and their data is trusted where it ran. */
+    boolean isComplete(JsonNode content, FileSystem files, Path file) throws IOException {
+        if (content.path(STOPPED).asBoolean()) {
+            return true;
+        }
+        if (content.has(INODES) && !content.path(INODES).asText().equals(inodes(files, file))) {
+            return false;
+        }
+        return !AddressHistory.ranElsewhere(content, self)
+                || (!bootId.isEmpty() && content.path(DEVICE).asText().equals(device(files, file)));
+    }
+
+    private static String inodes(FileSystem files, Path file) throws IOException {
+        return files.stat(Objects.requireNonNull(file.getParent())).inode() + "/"
+                + files.stat(file).inode();
+    }
+
+    private String device(FileSystem files, Path file) throws IOException {
+        return bootId + "/" + files.stat(file).device();
+    }
+}

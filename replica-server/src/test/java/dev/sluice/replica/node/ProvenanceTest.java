@@ -1,0 +1,59 @@
+package dev.sluice.replica.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.common.HostPort;
+import dev.sluice.common.file.LocalFileSystem;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Uses real files, whose inodes are the evidence. A copy of a block device looks like the same files after another boot. */
+class ProvenanceTest {
+    @TempDir
+    private Path directory;
+
+    @ParameterizedTest
+    @CsvSource({
+        // stopped cleanly, copied, port, boot id, has all writes
+        "false, false, 1, second, true",
+        "false, false, 2, first, true",
+        "false, false, 2, second, false",
+        "false, true, 1, first, false",
+        "false, true, 2, first, false",
+        "true, true, 2, second, true"
+    })
+    void onlyACleanStopOrTheSameFilesAreProof(
+            boolean stops, boolean isCopied, int port, String boot, boolean isComplete) throws Exception {
+        Path data = directory.resolve("original");
+        NodeIdentity first = start(data, 1, "first");
+        if (stops) {
+            first.recordStop();
+        }
+        if (isCopied) {
+            Path copy = Files.createDirectory(directory.resolve("copy"));
+            Files.copy(data.resolve("node.json"), copy.resolve("node.json"));
+            data = copy;
+        }
+
+        // The verdict outlasts a clean stop and another start.
+        start(data, port, boot).recordStop();
+        assertThat(start(data, port, boot).addresses())
+                .filteredOn(use -> use.getLastIncarnation() == first.incarnation())
+                .singleElement()
+                .matches(use -> use.isMayLackWrites() != isComplete);
+    }
+
+    private static NodeIdentity start(Path data, int port, String boot) throws IOException {
+        return NodeIdentity.startIncarnation(
+                new LocalFileSystem(),
+                List.of(data),
+                List.of(data),
+                new Provenance(new HostPort("127.0.0.1", port), boot),
+                1);
+    }
+}
