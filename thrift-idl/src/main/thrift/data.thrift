@@ -208,7 +208,8 @@ enum EntityOperationType {
     DELETE = 4,
     EXPIRE = 5,          // number: the expiry in ms
     PERSIST = 6,
-    READ = 7             // arguments: sort keys, none for all rows
+    READ = 7,            // arguments: sort keys, none for all rows
+    INCREMENT_FLOAT = 8  // arguments: a sort key, and the increment as text; the result has the new row
 }
 
 struct EntityOperation {
@@ -229,7 +230,10 @@ enum EntityRefusal {
     NOT_AN_INTEGER = 1,
     OVERFLOW = 2,
     WOULD_KEEP_LOADED_ROWS = 3,
-    HAS_DEFAULT_TTL = 4
+    HAS_DEFAULT_TTL = 4,
+    NOT_A_FLOAT = 5,
+    INCREMENT_NOT_A_FLOAT = 6,
+    NOT_FINITE = 7
 }
 
 struct EntityOperationResult {

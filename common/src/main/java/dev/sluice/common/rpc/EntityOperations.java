@@ -50,9 +50,14 @@ public final class EntityOperations {
     /** False for the operations that an app accepts even when it is over its quota. */
     public static boolean addsData(EntityOperation operation) {
         return switch (operation.getType()) {
-            case SET_STRING, SET_FIELDS, INCREMENT, EXPIRE, PERSIST -> true;
+            case SET_STRING, SET_FIELDS, INCREMENT, INCREMENT_FLOAT, EXPIRE, PERSIST -> true;
             case REMOVE_FIELDS, DELETE, READ -> false;
         };
+    }
+
+    public static boolean increments(EntityOperation operation) {
+        return operation.getType() == EntityOperationType.INCREMENT
+                || operation.getType() == EntityOperationType.INCREMENT_FLOAT;
     }
 
     /** An upper bound of the encoded size. */
@@ -80,7 +85,7 @@ public final class EntityOperations {
             throw new IllegalArgumentException("unknown entity operation " + type + " with " + count
                     + " arguments and the flags " + operation.getFlags());
         }
-        if (type == EntityOperationType.SET_FIELDS || type == EntityOperationType.INCREMENT) {
+        if (type == EntityOperationType.SET_FIELDS || increments(operation)) {
             for (int i = 0; i < count; i += 2) {
                 byte[] name = operation.getArguments().get(i).bytes();
                 if (name.length > 0 || type == EntityOperationType.SET_FIELDS) {
@@ -95,6 +100,7 @@ public final class EntityOperations {
             case SET_STRING -> arguments == 1 || arguments == 2;
             case SET_FIELDS -> arguments % 2 == 0;
             case INCREMENT -> arguments == 1;
+            case INCREMENT_FLOAT -> arguments == 2;
             case DELETE, EXPIRE, PERSIST -> arguments == 0;
             case REMOVE_FIELDS, READ -> true;
         };

@@ -57,7 +57,7 @@ final class GeneratedWrites {
     private List<String> write() {
         String string = prefix + any("s1", "s2", "s\u00ff", "any1", "any2");
         String hash = prefix + any("h1", "h2", "h\u00ff", "any1", "any2");
-        return switch (random.nextInt(17)) {
+        return switch (random.nextInt(20)) {
             case 0, 1, 2 ->
                 with(
                         List.of("SET", string, value()),
@@ -82,6 +82,9 @@ final class GeneratedWrites {
             case 12, 13 -> with(List.of("EXPIREAT", key(), time()), "NX", "XX", "GT", "LT");
             case 14 -> List.of(any("EXPIRE", "PEXPIRE"), key(), any("0", "-5", "x", "9223372036854775807"));
             case 15 -> List.of(any("SETEX", "PSETEX"), string, any("0", "-1", "x", "9223372036854775807"), value());
+            case 16, 17 -> List.of("INCRBYFLOAT", string, random.nextInt(4) == 0 ? value() : number());
+            // Valkey checks the increment of a field before the key's type.
+            case 18 -> List.of("HINCRBYFLOAT", hash, field(), number());
             default -> List.of("PERSIST", key());
         };
     }
@@ -92,6 +95,13 @@ final class GeneratedWrites {
             words.addAll(List.of(any(options).split(" ", -1)));
         }
         return words;
+    }
+
+    /** On other processors, Valkey rounds differently. */
+    private String number() {
+        return System.getProperty("os.arch").equals("amd64") && random.nextBoolean()
+                ? random.nextInt(-9999, 9999) + "." + random.nextInt(1000) + "e" + random.nextInt(-20, 20)
+                : any("1.5", "-.25", "5.0E3", "7.", "0x1.8p1", "-0");
     }
 
     private String time() {

@@ -167,6 +167,8 @@ public final class Commands {
         write("incrby", 3, 1, args -> writes.increment(args, 1));
         write("decr", 2, 1, args -> writes.increment(args, -1));
         write("decrby", 3, 1, args -> writes.increment(args, -1));
+        write("incrbyfloat", 3, 1, writes::incrbyfloat);
+        write("hincrbyfloat", 4, 1, writes::hincrbyfloat);
         write("hset", -4, 1, writes::hset);
         write("hmset", -4, 1, writes::hmset);
         write("hsetnx", 4, 1, writes::hsetnx);

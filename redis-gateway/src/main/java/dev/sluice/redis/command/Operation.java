@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /** One command's operation on one key, and later its result. */
 final class Operation {
+    private static final String NOT_A_FLOAT = "ERR value is not a valid float";
+
     final Keyspace.Key key;
     final EntityOperation request;
     private @Nullable EntityOperationResult result;
@@ -61,6 +63,10 @@ final class Operation {
                 request.getArguments().get(0).bytes().length == 0
                         ? Arguments.NOT_AN_INTEGER
                         : "ERR hash value is not an integer";
+            case NOT_A_FLOAT ->
+                request.getArguments().get(0).bytes().length == 0 ? NOT_A_FLOAT : "ERR hash value is not a float";
+            case INCREMENT_NOT_A_FLOAT -> NOT_A_FLOAT;
+            case NOT_FINITE -> "ERR increment would produce NaN or Infinity";
             case OVERFLOW -> "ERR increment or decrement would overflow";
             case WOULD_KEEP_LOADED_ROWS ->
                 "ERR " + app + " has a write history, so changing the expiry of a hash or a loaded string would make"

@@ -9,10 +9,12 @@ import static dev.sluice.common.rpc.EntityOperations.RELATIVE;
 import static dev.sluice.common.rpc.EntityOperations.RETURNS_VALUES;
 
 import dev.sluice.client.Row;
+import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.rpc.EntityOperations;
 import dev.sluice.common.time.Clock;
 import dev.sluice.redis.command.KeyCommands.Expiry;
 import dev.sluice.wire.data.EntityOperationType;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +26,8 @@ import java.util.Map;
  */
 record WriteCommands(Keyspace keyspace, Clock clock, Runnable onFailure) {
     private static final List<byte[]> STRING_ROW = List.of(new byte[0]);
+    private static final Instant LATEST_EXPIRY =
+            Instant.ofEpochSecond(StoredValue.EXPIRY_EPOCH_UNIX_SECONDS + 0xffff_ffffL);
     private static final Reply OK = out -> out.status("OK");
     private static final Map<String, Expiry> SET_EXPIRIES = Map.of(
             "ex",
@@ -153,6 +157,20 @@ record WriteCommands(Keyspace keyspace, Clock clock, Runnable onFailure) {
         return number(operation(args, EntityOperationType.INCREMENT, List.of(args.get(2)), args.integer(3), 0));
     }
 
+    Step incrbyfloat(Arguments args) {
+        return addFloat(args, List.of(STRING_ROW.get(0), args.get(2)));
+    }
+
+    Step hincrbyfloat(Arguments args) {
+        EntityOperations.requireField(args.get(2));
+        return addFloat(args, args.from(2));
+    }
+
+    private Step addFloat(Arguments args, List<byte[]> sortKeyAndAmount) {
+        Operation add = operation(args, EntityOperationType.INCREMENT_FLOAT, sortKeyAndAmount, 0, 0);
+        return step(List.of(add), out -> out.bulk(add.rows().get(0).value()));
+    }
+
     Step expire(Arguments args, Expiry form) {
         int flags = 0;
         for (int at = 3; at < args.size(); at++) {
@@ -181,9 +199,11 @@ record WriteCommands(Keyspace keyspace, Clock clock, Runnable onFailure) {
     private long timeMs(Arguments args, int index, Expiry form, long minimum) {
         long time = args.integer(index);
         long unitMs = form == Expiry.SECONDS_LEFT || form == Expiry.UNIX_SECONDS ? 1000 : 1;
-        long maximumMs = Long.MAX_VALUE - (flagOf(form) == RELATIVE ? clock.wallMs() : 0);
-        if (time < Math.max(minimum, Long.MIN_VALUE / unitMs) || time > maximumMs / unitMs) {
-            throw new CommandException("ERR invalid expire time in '" + args.keyword(0) + "' command");
+        long maximumMs = LATEST_EXPIRY.toEpochMilli() - (flagOf(form) == RELATIVE ? clock.wallMs() : 0);
+        boolean isTooLate = time > maximumMs / unitMs;
+        if (isTooLate || time < Math.max(minimum, Long.MIN_VALUE / unitMs)) {
+            throw new CommandException("ERR invalid expire time in '" + args.keyword(0) + "' command"
+                    + (isTooLate ? ": a row cannot expire after " + LATEST_EXPIRY : ""));
         }
         return time * unitMs;
     }

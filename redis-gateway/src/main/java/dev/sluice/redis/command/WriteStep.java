@@ -68,7 +68,7 @@ public final class WriteStep implements Step {
 
     public boolean increments() {
         for (Operation each : operations) {
-            if (each.request.getType() == EntityOperationType.INCREMENT) {
+            if (EntityOperations.increments(each.request)) {
                 return true;
             }
         }

@@ -13,6 +13,7 @@ import dev.sluice.replica.atomic.EntityRows.Live;
 import dev.sluice.wire.Blob;
 import dev.sluice.wire.data.EntityOperation;
 import dev.sluice.wire.data.EntityOperationResult;
+import dev.sluice.wire.data.EntityOperationType;
 import dev.sluice.wire.data.EntityRefusal;
 import dev.sluice.wire.data.KeyValue;
 import java.util.ArrayList;
@@ -35,7 +36,7 @@ record EntityEvaluation(EntityRows rows, TableValueCodec values, History history
             case SET_STRING -> setString(operation, entity);
             case SET_FIELDS -> setFields(operation, entity);
             case REMOVE_FIELDS -> removeFields(operation, entity);
-            case INCREMENT -> increment(operation, entity);
+            case INCREMENT, INCREMENT_FLOAT -> increment(operation, entity);
             case DELETE -> result(delete(entity));
             case EXPIRE -> expire(operation, entity);
             case PERSIST -> persist(entity);
@@ -121,6 +122,10 @@ record EntityEvaluation(EntityRows rows, TableValueCodec values, History history
             return refused(EntityRefusal.WRONG_TYPE);
         }
         byte[] text = old == null ? IntegerText.of(0) : values.userData(old);
+        int expiry = isField || old == null ? expiryOfField(old, first) : values.expireTsSeconds(old);
+        if (operation.getType() == EntityOperationType.INCREMENT_FLOAT) {
+            return addFloat(key, text, argument(operation, 1), expiry);
+        }
         long base = IntegerText.parse(text).orElse(0);
         if (!Arrays.equals(text, IntegerText.of(base))) {
             return refused(EntityRefusal.NOT_AN_INTEGER);
@@ -129,8 +134,22 @@ record EntityEvaluation(EntityRows rows, TableValueCodec values, History history
         if ((sum < base) != (operation.getNumber() < 0)) {
             return refused(EntityRefusal.OVERFLOW);
         }
-        put(key, IntegerText.of(sum), isField || old == null ? expiryOfField(old, first) : values.expireTsSeconds(old));
+        put(key, IntegerText.of(sum), expiry);
         return new EntityOperationResult(sum);
+    }
+
+    private EntityOperationResult addFloat(byte[] key, byte[] text, byte[] amount, int expiry) {
+        FloatText.Binary base = FloatText.parse(text);
+        FloatText.Binary increment = FloatText.parse(amount);
+        if (base == null || increment == null) {
+            return refused(increment == null ? EntityRefusal.INCREMENT_NOT_A_FLOAT : EntityRefusal.NOT_A_FLOAT);
+        }
+        byte[] sum = FloatText.sum(base, increment);
+        if (sum == null) {
+            return refused(EntityRefusal.NOT_FINITE);
+        }
+        put(key, sum, expiry);
+        return result(true).setRows(List.of(returned(new Live(key, values.stored(expiry, sum, wallMs)), true)));
     }
 
     /** Returns whether the entity existed. */
