@@ -244,6 +244,7 @@ struct EntityOperationResult {
 
 struct WriteEntitiesResponse {
     1: list<EntityOperationResult> results = [];
+    2: optional bool throttled;      // a throttle has delayed this reply
 }
 
 struct IncrRequest {

@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.apache.thrift.TBase;
 
@@ -137,8 +138,13 @@ final class Calls {
     /** Sends a non-idempotent write. It is not retried after an attempt with an unknown outcome. */
     <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> writeOnce(
             Rpc<Q, R> code, Q request, PartitionTarget target, Supplier<String> what) {
+        return writeOnce(code, request, target, what, () -> true);
+    }
+
+    <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> writeOnce(
+            Rpc<Q, R> code, Q request, PartitionTarget target, Supplier<String> what, BooleanSupplier isWanted) {
         requireWritable(what);
-        return new PartitionCall<>(context, code, request, target, false, what).startWrite();
+        return new PartitionCall<>(context, code, request, target, false, what).startWriteWhile(isWanted);
     }
 
     /** Sends a one-way request to the server that the partition's reads go to, if the app that these calls are bound to still has the name. */

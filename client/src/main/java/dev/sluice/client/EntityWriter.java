@@ -6,6 +6,7 @@ import dev.sluice.common.rpc.EntityOperations;
 import dev.sluice.wire.data.EntityOperation;
 import dev.sluice.wire.data.EntityOperationResult;
 import dev.sluice.wire.data.WriteEntitiesRequest;
+import dev.sluice.wire.data.WriteEntitiesResponse;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -26,12 +28,16 @@ public final class EntityWriter {
     private static final int REQUEST_WRITES_MAX = 500;
     private static final long REQUEST_BYTES_MAX = 256 << 10;
 
-    /** Operations on one entity, which are applied atomically. Exactly one callback is called, on any thread. */
+    /** Operations on one entity, which are applied atomically. Either {@code onApplied} or {@code onFailed} is called. Any thread calls the methods. */
     public interface Write {
         /** At least one, and all valid. */
         List<EntityOperation> operations();
 
-        void onApplied(List<EntityOperationResult> results);
+        /** Once true, the write is neither sent nor retried. */
+        boolean isAbandoned();
+
+        /** The flag tells whether a throttle of the app has delayed the reply. */
+        void onApplied(List<EntityOperationResult> results, boolean wasThrottled);
 
         void onFailed(ClientException why, boolean mayBeApplied);
     }
@@ -41,18 +47,20 @@ public final class EntityWriter {
 
     private final Calls calls;
     private final PartitionTarget target;
+    private final long deadlineMs;
     private final int restartsLeft;
     private final Deque<Write> waiting = new ArrayDeque<>();
     private int writesMax = REQUEST_WRITES_MAX;
 
-    private EntityWriter(Calls calls, Calls bound, PartitionTarget target, int restartsLeft) {
+    private EntityWriter(Calls calls, Calls bound, PartitionTarget target, long deadlineMs, int restartsLeft) {
+        this.deadlineMs = deadlineMs;
         this.bound = bound;
         this.calls = calls;
         this.target = target;
         this.restartsLeft = restartsLeft;
     }
 
-    /** The table's timeout, less the wait for its routes, applies to each request. */
+    /** The table's timeout applies to all writes together. */
     public static void write(Table table, List<? extends Write> writes) {
         start(table.calls(), writes, Calls.RESTARTS_MAX);
     }
@@ -92,8 +100,7 @@ public final class EntityWriter {
                 writes.forEach(write -> write.onFailed(why, false));
                 return;
             }
-            Calls bound = calls.boundTo(routing)
-                    .withTimeoutMs((int) Math.max(1, deadlineMs - context.loop().nowMs()));
+            Calls bound = calls.boundTo(routing);
             Map<Integer, EntityWriter> partitions = new HashMap<>();
             for (Write write : writes) {
                 PartitionTarget target = PartitionTarget.ofHashKey(
@@ -101,7 +108,7 @@ public final class EntityWriter {
                 partitions
                         .computeIfAbsent(
                                 target.partitionIn(routing),
-                                any -> new EntityWriter(calls, bound, target, restartsLeft))
+                                any -> new EntityWriter(calls, bound, target, deadlineMs, restartsLeft))
                         .waiting
                         .add(write);
             }
@@ -111,7 +118,16 @@ public final class EntityWriter {
 
     static CompletableFuture<List<EntityOperationResult>> send(
             Calls calls, PartitionTarget target, List<EntityOperation> operations, Supplier<String> what) {
-        return calls.writeOnce(DataRpcs.WRITE_ENTITIES, new WriteEntitiesRequest(operations), target, what)
+        return send(calls, target, operations, what, () -> true).thenApply(WriteEntitiesResponse::getResults);
+    }
+
+    private static CompletableFuture<WriteEntitiesResponse> send(
+            Calls calls,
+            PartitionTarget target,
+            List<EntityOperation> operations,
+            Supplier<String> what,
+            BooleanSupplier isWanted) {
+        return calls.writeOnce(DataRpcs.WRITE_ENTITIES, new WriteEntitiesRequest(operations), target, what, isWanted)
                 .handle((reply, failure) -> {
                     if (failure != null) {
                         ClientException why = ClientException.of(failure);
@@ -125,11 +141,28 @@ public final class EntityWriter {
                                 what.get() + ": " + reply.getResultsSize() + " results for " + operations.size()
                                         + " operations");
                     }
-                    return reply.getResults();
+                    return reply;
                 });
     }
 
+    private int leftMs() {
+        return (int) Math.max(0, deadlineMs - calls.context().loop().nowMs());
+    }
+
     private void sendNext() {
+        // A request with very little time would only have an unknown outcome.
+        int leftMs = leftMs();
+        if (!waiting.isEmpty() && leftMs <= calls.context().options().timeoutMs() / 10) {
+            refuse(
+                    write -> true,
+                    new ClientException(
+                            ErrorCode.ERR_TIMEOUT,
+                            "table '" + calls.table() + "' is throttled or slow, and the timeout passed before"
+                                    + " this write's turn: send fewer writes at a time"));
+        }
+        if (waiting.stream().anyMatch(Write::isAbandoned)) {
+            refuse(Write::isAbandoned, new ClientException(ErrorCode.ERR_TIMEOUT, "its sender has given up"));
+        }
         List<Write> sent = new ArrayList<>();
         List<EntityOperation> operations = new ArrayList<>();
         long bytes = 0;
@@ -143,10 +176,15 @@ public final class EntityWriter {
         }
         if (!sent.isEmpty()) {
             FutureCallbacks.run(
-                    send(bound, target, operations, () -> "write to table '" + calls.table() + "'"),
-                    (results, failure) -> {
-                        if (results != null) {
-                            onApplied(results);
+                    send(
+                            bound.withTimeoutMs(leftMs),
+                            target,
+                            operations,
+                            () -> "write to table '" + calls.table() + "'",
+                            () -> sent.stream().noneMatch(Write::isAbandoned)),
+                    (reply, failure) -> {
+                        if (reply != null) {
+                            onApplied(reply.getResults(), reply.isThrottled());
                         } else {
                             onFailed(sent, ClientException.of(Objects.requireNonNull(failure)));
                         }
@@ -155,11 +193,11 @@ public final class EntityWriter {
         }
     }
 
-    private void onApplied(List<EntityOperationResult> results) {
+    private void onApplied(List<EntityOperationResult> results, boolean wasThrottled) {
         for (int from = 0; from < results.size(); ) {
             Write write = waiting.remove();
             int to = from + write.operations().size();
-            write.onApplied(List.copyOf(results.subList(from, to)));
+            write.onApplied(List.copyOf(results.subList(from, to)), wasThrottled);
             from = to;
         }
     }
@@ -174,8 +212,10 @@ public final class EntityWriter {
                     new ClientException(
                             error,
                             "an earlier write to the same partition of table '" + calls.table() + "' got no answer"));
+        } else if (sent.stream().anyMatch(Write::isAbandoned)) {
+            refuse(Write::isAbandoned, why);
         } else if (error == Calls.NAME_MOVED && restartsLeft > 0) {
-            start(calls, List.copyOf(waiting), restartsLeft - 1);
+            start(calls.withTimeoutMs(Math.max(1, leftMs())), List.copyOf(waiting), restartsLeft - 1);
             waiting.clear();
         } else if ((error == ErrorCode.ERR_INVALID_DATA || error == ErrorCode.ERR_BUSY) && sent.size() > 1) {
             writesMax = sent.size() / 2;
@@ -190,8 +230,11 @@ public final class EntityWriter {
     }
 
     private void refuse(Predicate<Write> which, ClientException why) {
-        List<Write> refused = waiting.stream().filter(which).toList();
-        waiting.removeIf(which);
+        List<Write> refused = new ArrayList<>();
+        for (int left = waiting.size(); left > 0; left--) {
+            Write write = waiting.remove();
+            (which.test(write) ? refused : waiting).add(write);
+        }
         refused.forEach(write -> write.onFailed(why, false));
     }
 

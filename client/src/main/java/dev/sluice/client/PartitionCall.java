@@ -12,6 +12,7 @@ import dev.sluice.wire.WireLong;
 import dev.sluice.wire.data.ScanResponse;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.apache.thrift.TBase;
 import org.jspecify.annotations.Nullable;
@@ -92,6 +93,8 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
 
     private boolean refreshNext;
     private boolean isWrite;
+    private BooleanSupplier isWanted = () -> true;
+    private long retryMarginMs;
     /** How an attempt of a write ended that may have been executed. No later refusal may replace this error. */
     private volatile @Nullable ErrorCode unknownOutcome;
 
@@ -123,6 +126,13 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
     CompletableFuture<R> startWrite() {
         isWrite = true;
         return start();
+    }
+
+    /** Makes no further attempt once the condition is false, and no retry whose outcome would be unknown for lack of time. */
+    CompletableFuture<R> startWriteWhile(BooleanSupplier condition) {
+        isWanted = condition;
+        retryMarginMs = context.options().timeoutMs() / 10;
+        return startWrite();
     }
 
     CompletableFuture<R> start() {
@@ -168,6 +178,10 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
     }
 
     private void send(int attempt, Routing.Snapshot snapshot) {
+        if (!isWanted.getAsBoolean()) {
+            fail(ErrorCode.ERR_TIMEOUT, "the caller has given up");
+            return;
+        }
         Routing.Place place = snapshot.place(target.partitionIn(snapshot));
         EpochReads epoch = context.epoch();
         int required = epoch == null || epoch.appId() == 0 ? context.appId() : epoch.appId();
@@ -380,7 +394,7 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
 
     private void retry(boolean refresh, ErrorCode error, String reason) {
         long delayMs = context.options().backoffMs(attempts);
-        if (context.loop().nowMs() + delayMs >= deadlineMs) {
+        if (context.loop().nowMs() + delayMs + retryMarginMs >= deadlineMs) {
             if (refresh) {
                 context.routing().refreshSoon();
             }

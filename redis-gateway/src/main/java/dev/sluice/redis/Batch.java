@@ -66,6 +66,8 @@ final class Batch implements Reads {
     private int cachedReads;
     private boolean hasProgressed;
     private boolean isPostponed;
+    private boolean isStarted;
+    private boolean isCutShort;
 
     /** The size and number of all results, including dropped ones. */
     private long seenBytes;
@@ -303,10 +305,15 @@ final class Batch implements Reads {
         };
     }
 
+    /** Does nothing if the batch has started. */
     void start(long nowMs) {
+        if (isStarted) {
+            return;
+        }
+        isStarted = true;
         unfinished = slots.size();
         if (unfinished == 0) {
-            worker.execute(listener::onDone);
+            worker.execute(this::onDone);
             return;
         }
         hasProgressed = true;
@@ -337,11 +344,10 @@ final class Batch implements Reads {
         timeOut(nowMs, "read_timeout_ms, " + worker.timeoutMs + " ms, of the command's arrival");
     }
 
-    /** Fails all unfinished reads, because the client would otherwise repeat the increments of their pipeline. */
-    void failBeforeResend() {
-        timeOut(
-                Long.MAX_VALUE,
-                "write_timeout_ms, " + worker.writeTimeoutMs + " ms, the limit of a pipeline with increments");
+    /** Fails all unfinished reads, because the client would otherwise repeat the writes of their pipeline. The listener is not called. */
+    void failBeforeResend(int writeTimeoutMs) {
+        isCutShort = true;
+        timeOut(Long.MAX_VALUE, "write_timeout_ms, " + writeTimeoutMs + " ms, the limit of a pipeline that writes");
     }
 
     private void timeOut(long latestDeadlineMs, String limit) {
@@ -431,6 +437,12 @@ final class Batch implements Reads {
             if (hasResults()) {
                 worker.onRead();
             }
+            onDone();
+        }
+    }
+
+    private void onDone() {
+        if (!isCutShort) {
             listener.onDone();
         }
     }

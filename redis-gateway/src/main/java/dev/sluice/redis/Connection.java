@@ -45,11 +45,13 @@ final class Connection extends ChannelInboundHandlerAdapter
     /** The assumed size of each result in a batch that has many more reads than any before. */
     private static final long FIRST_READ_BYTES = 1 << 20;
 
-    /** @param arrivalMs {@link #waitedMs} when the command arrived */
-    private record Pending(Step step, long bytes, long arrivalMs) {}
+    /** When input arrived: by {@link #waitedMs}, and for the {@link WriteDeadline}. */
+    private record Arrival(long forReads, long forWrites) {}
+
+    private record Pending(Step step, long bytes, Arrival arrival) {}
 
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    private record Chunk(byte[] input, long arrivalMs) {}
+    private record Chunk(byte[] input, Arrival arrival) {}
 
     private final Channel channel;
     private final Worker worker;
@@ -57,6 +59,7 @@ final class Connection extends ChannelInboundHandlerAdapter
     private final FlowControl flow;
     private final FlowControl.Account account;
     private final Session session;
+    private final WriteDeadline deadline;
     private final RequestParser parser = new RequestParser(this);
     private final ReplyWriter writer;
     private final Queue<Chunk> unparsed = new ArrayDeque<>();
@@ -86,16 +89,11 @@ final class Connection extends ChannelInboundHandlerAdapter
      */
     private long waitedMs;
 
-    /** How long the connection has waited for the cluster since its last reply. */
-    private long unansweredMs;
-
-    /** Whether an increment has arrived since no command was pending. A client that times out resends its whole pipeline. */
-    private boolean hasIncrement;
-
-    private long parsedArrivalMs;
+    private Arrival parsedArrival = new Arrival(0, 0);
     private boolean wasAuthenticated;
     private boolean isAdvancing;
     private boolean isTicking;
+    private boolean isWatchingDeadline;
 
     /** Whether further input is ignored, and the connection closes after its last reply. */
     private boolean isEnding;
@@ -106,6 +104,7 @@ final class Connection extends ChannelInboundHandlerAdapter
         this.connections = connections;
         this.flow = flow;
         this.session = session;
+        this.deadline = new WriteDeadline(worker.writeTimeoutMs, session::library);
         this.writer = new ReplyWriter(worker.output, this::send);
         this.account = flow.open(this);
         channel.closeFuture().addListener(closed -> account.close());
@@ -126,6 +125,7 @@ final class Connection extends ChannelInboundHandlerAdapter
     public void channelInactive(ChannelHandlerContext context) {
         connections.remove(this);
         authentication.cancel();
+        onClosed();
         unparsed.clear();
         pending.clear();
         if (running != null) {
@@ -138,17 +138,19 @@ final class Connection extends ChannelInboundHandlerAdapter
         ByteBuf in = (ByteBuf) message;
         try {
             account.onReceived(in.readableBytes());
+            Arrival arrival =
+                    new Arrival(waitedMs, deadline.onInput(in.readableBytes(), pending.isEmpty(), worker.loop.nowMs()));
             while (in.isReadable() && !isEnding) {
                 int length =
                         Math.min(in.readableBytes(), session.mayWrite() ? WRITER_CHUNK_BYTES : worker.input.length);
                 in.readBytes(worker.input, 0, length);
                 if (unparsed.isEmpty() && mayParse()) {
-                    parse(worker.input, length, waitedMs);
+                    parse(worker.input, length, arrival);
                     if (pendingWrites > 0) {
                         settle();
                     }
                 } else {
-                    unparsed.add(new Chunk(Arrays.copyOf(worker.input, length), waitedMs));
+                    unparsed.add(new Chunk(Arrays.copyOf(worker.input, length), arrival));
                     unparsedBytes += length + CHUNK_OVERHEAD;
                 }
             }
@@ -166,7 +168,19 @@ final class Connection extends ChannelInboundHandlerAdapter
     @Override
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
         if (event instanceof ChannelInputShutdownEvent) {
+            onClosed();
             finish();
+        }
+    }
+
+    private void onClosed() {
+        deadline.onClosed(worker.loop.nowMs());
+        stopAbandonedRound();
+    }
+
+    private void stopAbandonedRound() {
+        if (writing != null && deadline.isAbandoned()) {
+            writing.abandon();
         }
     }
 
@@ -206,7 +220,7 @@ final class Connection extends ChannelInboundHandlerAdapter
             stepBytes += write.extraBytes();
             pendingWrites++;
             unstartedWrites++;
-            hasIncrement |= write.increments();
+            deadline.onWrite(write.increments(), worker.loop.nowMs());
         }
         enqueue(step, stepBytes);
         noteAuthentication();
@@ -228,8 +242,9 @@ final class Connection extends ChannelInboundHandlerAdapter
     @Override
     public void onAdmitted() {
         worker.execute(() -> runOrClose(() -> {
-            if (isOpen()) {
-                Objects.requireNonNull(running).start(waitedMs);
+            // The admitted batch may have timed out meanwhile.
+            if (isOpen() && running != null) {
+                running.start(waitedMs);
             }
         }));
     }
@@ -301,8 +316,8 @@ final class Connection extends ChannelInboundHandlerAdapter
         return account.mayParse(pending.size(), pendingBytes, session.isAuthenticated());
     }
 
-    private void parse(byte[] input, int length, long arrivalMs) {
-        parsedArrivalMs = arrivalMs;
+    private void parse(byte[] input, int length, Arrival arrival) {
+        parsedArrival = arrival;
         try {
             parser.parse(input, length);
         } catch (ProtocolException e) {
@@ -313,7 +328,7 @@ final class Connection extends ChannelInboundHandlerAdapter
     }
 
     private void enqueue(Step step, long bytes) {
-        pending.add(new Pending(step, bytes, parsedArrivalMs));
+        pending.add(new Pending(step, bytes, parsedArrival));
         pendingBytes += bytes;
     }
 
@@ -345,6 +360,7 @@ final class Connection extends ChannelInboundHandlerAdapter
             channel.flush();
         } while (prepareBatch());
         isAdvancing = false;
+        watchDeadline();
         if (!hasWork()) {
             if (isEnding) {
                 channel.close();
@@ -368,7 +384,7 @@ final class Connection extends ChannelInboundHandlerAdapter
         while (!unparsed.isEmpty() && mayParse()) {
             Chunk next = unparsed.remove();
             unparsedBytes -= next.input().length + CHUNK_OVERHEAD;
-            parse(next.input(), next.input().length, next.arrivalMs());
+            parse(next.input(), next.input().length, next.arrival());
         }
         settle();
         return running == null
@@ -387,15 +403,25 @@ final class Connection extends ChannelInboundHandlerAdapter
     }
 
     private void startRound() {
-        WriteRound round = new WriteRound(worker, flow.limits().replyBytes(), () -> runOrClose(this::onRoundProgress));
+        WriteRound round = new WriteRound(
+                worker, session, deadline, flow.limits().replyBytes(), () -> runOrClose(this::onRoundProgress));
+        long nowMs = worker.loop.nowMs();
+        long arrival = pending.element().arrival().forWrites();
+        boolean isInTime = deadline.mayStartWrite(arrival, nowMs);
         for (Pending next : pending) {
-            if (round.steps() == unstartedWrites || !round.add(next.step(), next.bytes())) {
+            if (round.steps() == unstartedWrites
+                    || deadline.mayStartWrite(next.arrival().forWrites(), nowMs) != isInTime
+                    || !round.add(next.step(), next.bytes())) {
                 break;
             }
         }
         unstartedWrites -= round.steps();
-        writing = round;
-        round.start();
+        if (isInTime) {
+            writing = round;
+            round.start(arrival);
+        } else {
+            round.refuse();
+        }
     }
 
     private void onRoundProgress() {
@@ -407,25 +433,36 @@ final class Connection extends ChannelInboundHandlerAdapter
 
     private void startBatch() {
         Batch batch = new Batch(worker, this, flow.limits().replyBytes(), batchCommands == 0);
+        boolean hasFailedWrite = false;
         for (Pending next : pending) {
-            if (awaitsRound(next)) {
+            // The error of a write does not wait for later reads, which have their own time after it.
+            if (awaitsRound(next) || (hasFailedWrite && !(next.step() instanceof WriteStep))) {
                 break;
             }
-            batch.add(next.step(), next.arrivalMs());
-            // A client must learn of an unknown outcome before it resends, so the error does not wait for later reads.
-            boolean isUrgent = next.step() instanceof WriteStep write && write.hasFailed();
-            if (batch.size() >= batchCommands || batch.isFull() || isUrgent) {
+            batch.add(next.step(), next.arrival().forReads());
+            hasFailedWrite |= next.step() instanceof WriteStep write && write.hasFailed();
+            if (batch.size() >= batchCommands || batch.isFull()) {
                 break;
             }
         }
         running = batch;
-        if (account.admitOrQueue(expectedBytes(batch))) {
+        deadline.onRun(batch.reads());
+        if (!answerIfOverdue(batch) && account.admitOrQueue(expectedBytes(batch))) {
             if (batch.reads() == 0) {
                 answer(batch);
             } else {
                 batch.start(waitedMs);
             }
         }
+    }
+
+    private boolean answerIfOverdue(Batch batch) {
+        boolean isOverdue = deadline.mustFailReads(pending.element().arrival().forWrites(), worker.loop.nowMs());
+        if (isOverdue) {
+            batch.failBeforeResend(deadline.timeoutMs());
+            answer(batch);
+        }
+        return isOverdue;
     }
 
     /** Extrapolates from the last batch. A single read of unknown size does not queue, because it is what most new connections send. */
@@ -459,8 +496,7 @@ final class Connection extends ChannelInboundHandlerAdapter
             }
         }
         if (answered > 0) {
-            unansweredMs = 0;
-            hasIncrement &= !pending.isEmpty();
+            deadline.onReply(worker.loop.nowMs());
         }
         if (batch.isPostponed()) {
             return;
@@ -506,19 +542,37 @@ final class Connection extends ChannelInboundHandlerAdapter
         }
     }
 
+    private void watchDeadline() {
+        if (!isWatchingDeadline && deadline.hasWrite() && (writing != null || !pending.isEmpty())) {
+            isWatchingDeadline = true;
+            worker.loop.schedule(WriteDeadline.TICK_MS, () -> runOrClose(this::checkDeadline));
+        }
+    }
+
+    /** Also runs after the connection has closed, until its last round ends. */
+    private void checkDeadline() {
+        isWatchingDeadline = false;
+        long nowMs = worker.loop.nowMs();
+        if (unsentBytes > 0) {
+            deadline.onReply(nowMs);
+        }
+        deadline.onTick(!isInputBlocked(), nowMs);
+        stopAbandonedRound();
+        if (running != null && !pending.isEmpty() && answerIfOverdue(running)) {
+            advance();
+        }
+        watchDeadline();
+    }
+
     private void tick() {
         isTicking = false;
         Batch batch = running;
         if (batch != null && batch.wasSilent()) {
             waitedMs += TICK_MS;
-            unansweredMs += TICK_MS;
-            if (hasIncrement && unansweredMs >= worker.writeTimeoutMs) {
-                batch.failBeforeResend();
-            } else {
-                batch.onSilence(waitedMs);
-            }
-        } else if (writing != null) {
-            unansweredMs += TICK_MS;
+            batch.onSilence(waitedMs);
+        }
+        if (unsentBytes > 0 && !isWatchingDeadline) {
+            deadline.onReply(worker.loop.nowMs()); // for writes that are not parsed yet
         }
         advance();
         String stall = isOpen() ? account.onTick(isInputBlocked(), isEnding) : null;

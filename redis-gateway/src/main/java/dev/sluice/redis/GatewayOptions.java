@@ -79,10 +79,11 @@ public final class GatewayOptions {
             .doc("Whether clients may write, with the rights of the gateway's user.");
 
     public static final Option<Long> WRITE_TIMEOUT_MS = Options.milliseconds(SECTION, "write_timeout_ms")
-            .defaultValue(4_000L)
-            .range(1L, 3_600_000L)
+            .defaultValue(0L)
+            .range(0L, 3_600_000L)
             .doc(
-                    "How long a write waits for the cluster. Keep it below the time after which clients resend a command.");
+                    "How long a pipeline that writes waits for a reply. Keep it at least 300 ms below your clients' timeout. "
+                            + "0 suits the default timeout of each client library: 1.7 to 4 s.");
 
     public static final Option<Long> HEDGE_DELAY_MS = Options.milliseconds(SECTION, "hedge_delay_ms")
             .defaultValue(0L)

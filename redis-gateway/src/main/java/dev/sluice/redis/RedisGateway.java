@@ -22,6 +22,7 @@ import dev.sluice.common.security.HandshakeFailures;
 import dev.sluice.common.security.Tls;
 import dev.sluice.common.time.Clock;
 import dev.sluice.common.time.SystemClock;
+import dev.sluice.redis.command.ClientLibrary;
 import dev.sluice.redis.command.Commands;
 import dev.sluice.redis.command.Cursors;
 import dev.sluice.redis.command.KeyCount;
@@ -111,7 +112,9 @@ public final class RedisGateway implements AutoCloseable {
         ClientOptions options = clientOptions(timeoutMs);
         if (allowsWrites) {
             // A write has only one attempt.
-            options = options.withAttemptTimeoutMs(Math.max(options.attemptTimeoutMs(), writeTimeoutMs));
+            options = options.withAttemptTimeoutMs(Math.max(
+                    options.attemptTimeoutMs(),
+                    writeTimeoutMs > 0 ? writeTimeoutMs : ClientLibrary.WRITE_TIMEOUT_MS_MAX));
         }
         metaClient = new SluiceClient(
                 metaServers, new NettyRpcClient(metaIo, null, RpcLimits.DEFAULT, security.forCluster()), options);

@@ -27,7 +27,10 @@ final class Worker {
     final Commands commands;
     final GatewayMetrics metrics;
     final long timeoutMs;
+
+    /** 0 if it depends on the client. */
     final int writeTimeoutMs;
+
     private List<WriteRound.Part> collectedWrites = new ArrayList<>();
 
     private List<Batch.EntitySlot> collected = new ArrayList<>();
@@ -96,17 +99,29 @@ final class Worker {
         collectedWrites.addAll(parts);
     }
 
-    /** Groups by name, because the writes of one key may refer to several views of its table. */
+    /**
+     * Writes that may share a request, whose timeout is the shortest of theirs.
+     *
+     * @param app a name, because the writes of one key may refer to several views of its table
+     * @param urgency equal for times left that differ by about a tenth at most
+     */
+    private record WriteGroup(String app, int urgency) {}
+
     private void writeCollected() {
-        Map<String, List<WriteRound.Part>> byApp = new HashMap<>();
+        long nowMs = loop.nowMs();
+        Map<WriteGroup, List<WriteRound.Part>> groups = new HashMap<>();
         for (WriteRound.Part part : collectedWrites) {
-            byApp.computeIfAbsent(part.write.table().name(), any -> new ArrayList<>())
+            int urgency = (int) (8 * Math.log(part.leftMs(nowMs)));
+            groups.computeIfAbsent(new WriteGroup(part.write.table().name(), urgency), any -> new ArrayList<>())
                     .add(part);
         }
         metrics.writtenKeys.add(collectedWrites.size());
         collectedWrites = new ArrayList<>();
-        byApp.values()
-                .forEach(parts -> EntityWriter.write(parts.get(0).write.table().withTimeoutMs(writeTimeoutMs), parts));
+        for (List<WriteRound.Part> parts : groups.values()) {
+            int leftMs =
+                    parts.stream().mapToInt(part -> part.leftMs(nowMs)).min().orElseThrow();
+            EntityWriter.write(parts.get(0).write.table().withTimeoutMs(leftMs), parts);
+        }
     }
 
     /** Runs the task on this thread, unless the gateway has stopped. */

@@ -5,6 +5,7 @@ import dev.sluice.client.EntityWriter;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.redis.command.Footprint;
 import dev.sluice.redis.command.KeyWrite;
+import dev.sluice.redis.command.Session;
 import dev.sluice.redis.command.Step;
 import dev.sluice.redis.command.WriteStep;
 import dev.sluice.wire.data.EntityOperation;
@@ -26,6 +27,8 @@ final class WriteRound {
     private static final int ROW_OVERHEAD = 128;
 
     private final Worker worker;
+    private final Session session;
+    private final WriteDeadline deadline;
     private final long resultBytesMax;
     private final Runnable onProgress;
     private final Footprint earlierReads = new Footprint();
@@ -35,10 +38,14 @@ final class WriteRound {
     private int steps;
     private int stepsWithRows;
     private int unfinished;
+    private long endMs;
+    private volatile boolean isAbandoned;
 
     /** @param onProgress called when the results have grown, and at the end; never during {@link #start} */
-    WriteRound(Worker worker, long resultBytesMax, Runnable onProgress) {
+    WriteRound(Worker worker, Session session, WriteDeadline deadline, long resultBytesMax, Runnable onProgress) {
         this.worker = worker;
+        this.session = session;
+        this.deadline = deadline;
         this.resultBytesMax = resultBytesMax;
         this.onProgress = onProgress;
     }
@@ -77,9 +84,27 @@ final class WriteRound {
         return unfinished == 0;
     }
 
-    void start() {
+    /** @param arrival of the first step */
+    void start(long arrival) {
+        endMs = deadline.endMs(arrival);
+        deadline.onRun(parts.size());
         unfinished = parts.size();
         worker.writeSoon(parts);
+    }
+
+    /** Fails all writes instead of starting them. */
+    void refuse() {
+        String error = "ERR the write was not applied: "
+                + (deadline.isAbandoned()
+                        ? "the client closed the connection while it waited"
+                        : "write_timeout_ms, " + deadline.timeoutMs()
+                                + " ms, passed while it waited for earlier commands");
+        parts.forEach(part -> part.write.fail(error));
+    }
+
+    /** Sends no further request. */
+    void abandon() {
+        isAbandoned = true;
     }
 
     /** The write of one key. */
@@ -90,16 +115,29 @@ final class WriteRound {
             this.write = write;
         }
 
+        int leftMs(long nowMs) {
+            return (int) Math.max(1, endMs - nowMs);
+        }
+
+        @Override
+        public boolean isAbandoned() {
+            return isAbandoned;
+        }
+
         @Override
         public List<EntityOperation> operations() {
             return write.requests();
         }
 
         @Override
-        public void onApplied(List<EntityOperationResult> results) {
+        public void onApplied(List<EntityOperationResult> results, boolean wasThrottled) {
             if (!worker.loop.inLoop()) {
-                worker.execute(() -> onApplied(results));
+                worker.execute(() -> onApplied(results, wasThrottled));
                 return;
+            }
+            session.onWritten(write);
+            if (wasThrottled) {
+                deadline.onThrottled(worker.loop.nowMs());
             }
             long bytes = 0;
             for (EntityOperationResult result : results) {
@@ -123,6 +161,9 @@ final class WriteRound {
         @Override
         public void onFailed(ClientException why, boolean mayBeApplied) {
             worker.execute(() -> {
+                if (mayBeApplied) {
+                    session.onWritten(write);
+                }
                 String code = why.error() == ErrorCode.ERR_ACL_DENY ? "NOPERM" : "ERR";
                 write.fail(code
                         + (mayBeApplied

@@ -55,6 +55,13 @@ final class FakeTable implements RpcClient {
     /** The operations that have arrived. The result of each is this count. */
     long writes;
 
+    /** The operations that have arrived while their partition worked. */
+    long applied;
+
+    /** Added to each reply to a write. */
+    long writeDelayMs;
+
+    boolean isThrottled;
     boolean isOverQuota;
     boolean isMetaSilent;
 
@@ -109,7 +116,8 @@ final class FakeTable implements RpcClient {
                 () -> reply.completeExceptionally(new RpcException(error, "no reply")));
         if (!fails) {
             linkFreeMs = Math.max(linkFreeMs, loop.nowMs()) + bytesOf(request) / LINK_BYTES_PER_MS;
-            loop.schedule(linkFreeMs + 1 - loop.nowMs(), () -> {
+            applied += written.setThrottled(isThrottled).getResultsSize();
+            loop.schedule(linkFreeMs + 1 - loop.nowMs() + (written.getResultsSize() > 0 ? writeDelayMs : 0), () -> {
                 timeout.cancel();
                 reply.complete((R)
                         (request instanceof MultiGetRequest

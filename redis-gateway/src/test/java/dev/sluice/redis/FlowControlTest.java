@@ -89,7 +89,8 @@ final class FlowControlTest {
             String key = FakeTable.key(1, 1, 1);
             Client client = gateway.connect("INCR " + key + "\r\nGET " + key + "\r\n");
 
-            gateway.runUntil(() -> gateway.nowMs() > 4_500);
+            gateway.runUntil(() -> !client.replies.isEmpty());
+            assertThat(gateway.nowMs()).isLessThan(3_000);
             assertThat(client.replies).singleElement().asString().startsWith("-ERR unknown outcome");
 
             gateway.table.fault = ErrorCode.ERR_OK;

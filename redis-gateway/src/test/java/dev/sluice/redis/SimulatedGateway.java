@@ -20,6 +20,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
 import java.nio.channels.ClosedChannelException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -163,6 +164,15 @@ final class SimulatedGateway implements EventLoop, AutoCloseable {
 
         boolean isOpen() {
             return channel.isOpen();
+        }
+
+        /** Closes the connection as most clients do. Unlike {@link #disconnect}, it looks as if the client still reads. */
+        void shutDownOutput() {
+            channel.pipeline().fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE);
+        }
+
+        boolean hasSentAll() {
+            return !unsent.isReadable();
         }
 
         void disconnect() {

@@ -4,15 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.common.ErrorCode;
 import dev.sluice.redis.SimulatedGateway.Client;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The order and the timing of writes, in virtual time. The partition of the key {@code down} is silent. */
 final class WritesTest {
-    /** By default, redis-py resends its whole pipeline after this long without a reply. */
-    private static final long RESEND_MS = 5_000;
+    /** By default, go-redis resends its whole pipeline unless it has all replies after this long. */
+    private static final long RESEND_MS = 3_000;
 
     private static final FlowControl.Limits LIMITS = new FlowControl.Limits(4096, 1 << 20, 1 << 20);
 
@@ -31,17 +34,28 @@ final class WritesTest {
     @ParameterizedTest
     @CsvSource({
         "INCR up;GET down, 2",
-        "GET down;INCR up, 2",
+        "GET down;SET up v, 2",
+        "SET up v;GET down, 2",
         "INCR up;HLEN down;SET down v, 3",
         "INCR up;HLEN down;HINCRBY up f 1, 3",
         "MULTI;INCR up;GET down;EXEC, 6"
     })
-    void aWaitingReadDoesNotMakeTheClientResendIncrements(String commands, int lines) {
+    void aWaitingReadDoesNotMakeTheClientResendWrites(String commands, int lines) {
         send(commands);
 
         awaitWithoutResend(lines);
 
-        assertThat(client.replies).contains(":1").anyMatch(reply -> reply.contains("write_timeout_ms"));
+        assertThat(client.replies).containsAnyOf(":1", "+OK").anyMatch(reply -> reply.contains("write_timeout_ms"));
+    }
+
+    @Test
+    void anIncrementBehindAWaitingReadIsRefusedInTime() {
+        send("GET down;INCR up");
+
+        awaitWithoutResend(2);
+
+        assertThat(client.replies.get(1)).startsWith("-ERR the write was not applied: write_timeout_ms");
+        assertThat(gateway.table.writes).isZero();
     }
 
     @Test
@@ -49,12 +63,138 @@ final class WritesTest {
         send("INCR up");
         awaitWithoutResend(1);
 
-        send("SET up v;GET down");
+        send("GET down");
         gateway.runUntil(() -> gateway.nowMs() > 6_000);
         gateway.table.fault = ErrorCode.ERR_OK;
-        gateway.runUntil(() -> client.replies.size() == 3);
+        gateway.runUntil(() -> client.replies.size() == 2);
 
-        assertThat(client.replies).containsExactly(":1", "+OK", "$1");
+        assertThat(client.replies).containsExactly(":1", "$1");
+    }
+
+    @Test
+    void theRestOfALongPipelineIsAnsweredInTimeIfItArrivesLate() {
+        send("INCR up;".repeat(99) + "INCR up");
+        awaitWithoutResend(100);
+
+        send("GET down");
+
+        awaitWithoutResend(101);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"redis-py, 5000", "'go-redis(,go1.24)', 3000", "jedis, 2000", "other, 3000"})
+    void aTransactionEndsBeforeItsClientGivesUp(String library, long timeoutMs) {
+        gateway.table.fault = ErrorCode.ERR_OK;
+        gateway.table.writeDelayMs = 800;
+        String increments =
+                IntStream.range(0, 6_000).mapToObj(i -> "INCR table:" + i + ";").collect(Collectors.joining());
+        send("CLIENT SETINFO LIB-NAME " + library + ";MULTI;" + increments + "EXEC");
+
+        gateway.runUntil(() -> client.replies.size() == 12_003);
+
+        assertThat(gateway.nowMs()).isBetween(timeoutMs / 2, timeoutMs - 200);
+        assertThatRepliesTellWhatWasApplied();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "go-redis, 0, false, INCR up;",
+        "other, 20, true, INCR up;",
+        "other, 300, false, INCR up;",
+        "other, 100, false, INCR up;GET up;"
+    })
+    void aSlowPipelineWithIncrementsEndsBeforeGoRedisResendsIt(
+            String library, long delayMs, boolean isThrottled, String commands) {
+        gateway.table.writeDelayMs = delayMs;
+        gateway.table.isThrottled = isThrottled;
+        int count = commands.contains("GET") ? 500 : 32_000;
+        send("CLIENT SETINFO LIB-NAME " + library + ";" + commands.repeat(count) + "ECHO end");
+
+        gateway.runUntil(() -> !client.replies.isEmpty()
+                && client.replies.get(client.replies.size() - 1).equals("$3"));
+
+        assertThat(gateway.nowMs()).isLessThan(RESEND_MS);
+        assertThatRepliesTellWhatWasApplied();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"other, false, INCR up;, 45000", "other, true, SET up v;, 15000", "redis-py, true, INCR up;, 15000"})
+    void aLongPipelineThatMakesProgressSucceeds(String library, boolean isThrottled, String command, int count) {
+        gateway.table.writeDelayMs = isThrottled ? 100 : 0;
+        gateway.table.isThrottled = isThrottled;
+        send("CLIENT SETINFO LIB-NAME " + library + ";" + command.repeat(count) + "PING");
+        gateway.runUntil(client::hasSentAll);
+        client.shutDownOutput();
+
+        gateway.runUntil(() -> !client.isOpen());
+
+        assertThat(gateway.nowMs()).isGreaterThan(4_200);
+        assertThat(client.replies).hasSize(count + 2).noneMatch(reply -> reply.startsWith("-"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "SET down v, 100, false",
+        "SET down v, 100, true",
+        "GET down;SET down v, 100, false",
+        "MULTI;SET down v;EXEC, 2000, true"
+    })
+    void aWriteIsNotAppliedAfterItsClientHasGivenUp(String commands, long timeoutMs, boolean resets) {
+        gateway.table.fault = ErrorCode.ERR_INVALID_STATE;
+        send(commands);
+        gateway.runUntil(() -> gateway.nowMs() >= timeoutMs);
+
+        close(resets);
+        gateway.table.fault = ErrorCode.ERR_OK;
+        gateway.runUntil(() -> gateway.nowMs() > 20_000);
+
+        assertThat(gateway.table.applied).isZero();
+    }
+
+    @Test
+    void aClientThatGivesUpFailsNoWriteOfAnother() {
+        gateway.table.fault = ErrorCode.ERR_INVALID_STATE;
+        send("SET down v");
+        Client other = gateway.connect("INCR " + FakeTable.key(1, 1, 1) + "\r\n");
+        gateway.runUntil(() -> gateway.nowMs() >= 100);
+
+        client.disconnect();
+        gateway.table.fault = ErrorCode.ERR_OK;
+        gateway.runUntil(() -> !other.replies.isEmpty());
+
+        assertThat(other.replies.get(0)).startsWith(":");
+        assertThat(gateway.table.applied).isOne();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aClientMaySendAndCloseAtOnce(boolean resets) {
+        send("MULTI;" + "INCR up;".repeat(1_500) + "EXEC");
+        gateway.runUntil(client::hasSentAll);
+
+        close(resets);
+        gateway.runUntil(() -> gateway.nowMs() > 5_000);
+
+        assertThat(gateway.table.applied).isEqualTo(1_500);
+    }
+
+    private void close(boolean resets) {
+        if (resets) {
+            client.disconnect();
+        } else {
+            client.shutDownOutput();
+        }
+    }
+
+    private void assertThatRepliesTellWhatWasApplied() {
+        long succeeded =
+                client.replies.stream().filter(reply -> reply.startsWith(":")).count();
+        long unknown = client.replies.stream()
+                .filter(reply -> reply.startsWith("-ERR unknown outcome"))
+                .count();
+        gateway.runUntil(() -> gateway.nowMs() > 20_000);
+        assertThat(succeeded).isPositive();
+        assertThat(gateway.table.applied).isEqualTo(succeeded + unknown);
     }
 
     @Test

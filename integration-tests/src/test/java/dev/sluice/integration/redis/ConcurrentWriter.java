@@ -7,25 +7,59 @@ import dev.sluice.integration.linearizability.Operation;
 import dev.sluice.integration.redis.RespClient.Value;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.SocketTimeoutException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** A client that reads, increments, swaps and deletes one field of a few keys, and records what it sees. */
-record ConcurrentWriter(int port, String app, long seed, History history, AtomicLong clock) {
+/**
+ * A client that reads, increments, swaps and deletes one field of a few keys, and records what it sees.
+ *
+ * @param reconnects whether it instead pipelines a read and a write, and resends them on a new connection after a short timeout
+ */
+record ConcurrentWriter(int port, String app, long seed, boolean reconnects, History history, AtomicLong clock) {
     static final int KEYS = 8;
+    private static final int TIMEOUT_MS = 1_000;
 
     void runWhile(BooleanSupplier condition) {
         Random random = new Random(seed);
         try (RespClient redis = new RespClient(port)) {
             while (condition.getAsBoolean()) {
-                operate(redis, app + ":" + random.nextInt(KEYS), random.nextInt(8));
+                String key = app + ":" + random.nextInt(KEYS);
+                if (reconnects) {
+                    setUntilAnswered(key);
+                } else {
+                    operate(redis, key, random.nextInt(8));
+                }
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** Each attempt has its own value, so that the history shows which one took effect. None may do so after the last is answered. */
+    private void setUntilAnswered(String key) throws IOException {
+        List<Long> attempts = new ArrayList<>();
+        Value reply = null;
+        while (reply == null || reply.type() == '-') {
+            long begunAt = clock.incrementAndGet();
+            attempts.add(begunAt);
+            try (RespClient redis = new RespClient(port)) {
+                redis.setTimeoutMs(TIMEOUT_MS);
+                reply = redis.pipeline(List.of(
+                                List.of("HGET", key, "version"), List.of("HSET", key, "version", begunAt + "000")))
+                        .get(1);
+            } catch (SocketTimeoutException e) {
+                reply = null;
+            }
+        }
+        // An attempt that was not applied is equivalent to one that the last has overwritten at once.
+        long endedAt = clock.incrementAndGet();
+        attempts.forEach(begunAt -> history.add(
+                key, new Operation("client " + seed, new Operation.Put(begunAt + "000"), begunAt, endedAt)));
     }
 
     private void operate(RespClient redis, String key, int choice) throws IOException {

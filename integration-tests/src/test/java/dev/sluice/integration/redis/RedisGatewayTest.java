@@ -232,15 +232,16 @@ final class RedisGatewayTest {
         AtomicBoolean isRunning = new AtomicBoolean(true);
         // Bounds the history, however long the faults take.
         Semaphore operations = new Semaphore(0);
-        ScheduledExecutorService threads = Executors.newScheduledThreadPool(5);
+        ScheduledExecutorService threads = Executors.newScheduledThreadPool(7);
         try (TestGateway impatient = TestGateway.writing(meta, "write_timeout_ms", "1s");
                 RespClient redis = writable.connect()) {
             assertThat(run(redis, "DEL linear:0 linear:1 linear:2 linear:3 linear:4 linear:5 linear:6 linear:7"))
                     .isEqualTo(":0");
             var unused = threads.scheduleWithFixedDelay(() -> operations.release(4), 0, 20, TimeUnit.MILLISECONDS);
-            List<CompletableFuture<Void>> clients = IntStream.range(0, 4)
+            // The last two time out long before their gateway, and reconnect.
+            List<CompletableFuture<Void>> clients = IntStream.range(0, 6)
                     .mapToObj(i -> new ConcurrentWriter(
-                            (i % 2 == 0 ? writable : impatient).port(), "linear", i, history, clock))
+                            (i % 2 == 0 || i > 3 ? writable : impatient).port(), "linear", i, i > 3, history, clock))
                     .map(writer -> CompletableFuture.runAsync(
                             () -> writer.runWhile(() -> {
                                 operations.acquireUninterruptibly();
@@ -268,7 +269,7 @@ final class RedisGatewayTest {
             clients.forEach(CompletableFuture::join);
         } finally {
             isRunning.set(false);
-            operations.release(4);
+            operations.release(6);
             threads.shutdownNow();
         }
         history.requireLinearizable();
@@ -445,7 +446,13 @@ final class RedisGatewayTest {
                 SluiceClient admin = SluiceClient.connect(
                         small.layout().metaServers(), ClientOptions.DEFAULTS.withAdminTimeoutMs(60_000));
                 TestGateway stale = TestGateway.writing(
-                        small.layout().metaServers(), "read_timeout_ms", "1s", "hedge_delay_ms", "1");
+                        small.layout().metaServers(),
+                        "read_timeout_ms",
+                        "1s",
+                        "write_timeout_ms",
+                        "2s",
+                        "hedge_delay_ms",
+                        "1");
                 RespClient writer = stale.connect();
                 RespClient reader = stale.connect()) {
             SharedCluster.makeHealthy(small, admin);
@@ -458,6 +465,7 @@ final class RedisGatewayTest {
             await().until(() -> run(writer, "GET stale:k; GET stale:other").matches("-ERR .* \\$-1")
                     && run(reader, "GET stale:k").equals("$v"));
             assertThat(run(writer, "GET stale:k")).startsWith("-ERR ");
+            assertThat(run(reader, "SET stale:k w; GET stale:k")).matches("-ERR the write was not applied.* \\$v");
         }
     }
 
@@ -476,6 +484,10 @@ final class RedisGatewayTest {
                     .endsWith("*[*[$a, $1, $b, $1, $c, $1], :1, *[:-1], :2, $c, :1]");
             await().until(() -> run(redis, "EXISTS shared:e").equals(":0"));
             assertThat(run(redis, "HSET shared:e c 2; TTL shared:e")).isEqualTo(":1 :-1");
+            assertThat(run(redis, "EXPIREAT shared:e 5746573696; SETEX shared:e 4294967296 v; TTL shared:e"))
+                    .matches("(-ERR invalid expire time[^-]*2152-02-07[^ ]* ){2}:-1");
+            assertThat(run(redis, "EXPIREAT shared:e 5746573695; EXPIRETIME shared:e"))
+                    .isEqualTo(":1 :5746573695");
         }
     }
 
@@ -510,6 +522,19 @@ final class RedisGatewayTest {
                                     .count());
         }
         client.admin().dropApp("limited", 0);
+    }
+
+    @Test
+    void aThrottleLetsNoWriteOvertakeAnother() throws IOException {
+        create("delayed", 1, 1, Map.of("replica.write_throttling", "5*delay*20000"));
+        try (RespClient redis = writable.connect();
+                RespClient abandoned = writable.connect()) {
+            abandoned.sendRaw("MSET" + " delayed:k old".repeat(10) + "\r\n");
+
+            await().atMost(Duration.ofSeconds(15))
+                    .until(() -> run(redis, "GET delayed:k").equals("$old"));
+        }
+        client.admin().dropApp("delayed", 0);
     }
 
     /** Runs a pipeline of commands that are separated by semicolons, and returns the printed replies. */

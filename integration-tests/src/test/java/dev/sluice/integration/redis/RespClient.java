@@ -44,6 +44,10 @@ public final class RespClient implements AutoCloseable {
         in = new BufferedInputStream(socket.getInputStream());
     }
 
+    void setTimeoutMs(int timeoutMs) throws IOException {
+        socket.setSoTimeout(timeoutMs);
+    }
+
     public Value call(String... words) throws IOException {
         send(List.of(List.of(words)));
         return read();

@@ -81,6 +81,7 @@ public final class Commands {
     }
 
     private final Map<String, Command> byName = new LinkedHashMap<>();
+    private final Keyspace keyspace;
     private byte[] lastName = {};
     private @Nullable Command last;
 
@@ -94,6 +95,7 @@ public final class Commands {
     }
 
     private Commands(Keyspace keyspace, Cursors cursors, KeyCount keyCount, Clock clock, boolean roundsTtlDown) {
+        this.keyspace = keyspace;
         RowCommands rows = new RowCommands(keyspace);
         read("get", 2, 1, rows::get);
         read("mget", -2, -1, rows::mget);
@@ -194,6 +196,10 @@ public final class Commands {
     /** Returns the form of a read that sees all acknowledged writes. */
     Command ofPrimaries(Arguments read) {
         return Objects.requireNonNull(Objects.requireNonNull(ofPrimaries).find(read));
+    }
+
+    byte[] redisKeyOf(Keyspace.Key key) {
+        return keyspace.keyOf(key.table().name(), key.hashKey());
     }
 
     /** Counts the refusal of a command if it is a write. */

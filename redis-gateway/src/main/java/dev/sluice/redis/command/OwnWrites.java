@@ -9,10 +9,8 @@ final class OwnWrites {
 
     private final BitSet hashes = new BitSet(0);
 
-    void add(Commands.Command write, Arguments args) {
-        for (int i = 0; i < write.keyCount(args); i++) {
-            hashes.set(bitOf(write.key(args, i)));
-        }
+    void add(byte[] key) {
+        hashes.set(bitOf(key));
     }
 
     boolean mayAffect(Commands.Command read, Arguments args) {

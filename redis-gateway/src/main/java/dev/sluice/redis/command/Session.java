@@ -26,6 +26,7 @@ public final class Session {
     private final long transactionBytesMax;
     private final Runnable onWrongPassword;
     private final OwnWrites ownWrites = new OwnWrites();
+    private ClientLibrary library = ClientLibrary.UNKNOWN;
     private boolean isAuthenticated;
     private boolean hasQuit;
     private boolean speaksHttp;
@@ -55,6 +56,15 @@ public final class Session {
 
     public boolean mayWrite() {
         return commands.allowsWrites();
+    }
+
+    public ClientLibrary library() {
+        return library;
+    }
+
+    /** The write was applied, or may have been. */
+    public void onWritten(KeyWrite write) {
+        ownWrites.add(commands.redisKeyOf(write.key()));
     }
 
     public boolean hasQuit() {
@@ -112,14 +122,16 @@ public final class Session {
     }
 
     private Step run(Commands.Command command, Arguments args) {
-        if (command.kind() == Commands.Kind.WRITE) {
-            ownWrites.add(command, args);
-        }
-        boolean needsPrimaries = command.kind() == Commands.Kind.READ && ownWrites.mayAffect(command, args);
         try {
-            return (needsPrimaries ? commands.ofPrimaries(args) : command)
-                    .action()
-                    .accept(this, args);
+            Step step = command.action().accept(this, args);
+            if (command.kind() != Commands.Kind.READ || !commands.allowsWrites()) {
+                return step;
+            }
+            // Only when a read runs is it known which earlier writes were applied.
+            return reads -> (ownWrites.mayAffect(command, args)
+                            ? commands.ofPrimaries(args).action().accept(this, args)
+                            : step)
+                    .plan(reads);
         } catch (CommandException | IllegalArgumentException e) {
             commands.onRefused(args);
             return Step.failing((e instanceof CommandException ? "" : "ERR ") + e.getMessage());
@@ -254,6 +266,9 @@ public final class Session {
         String subcommand = args.keyword(1);
         if (subcommand.equals("setname")) {
             name = checkedName(args.get(2));
+        }
+        if (subcommand.equals("setinfo") && args.keyword(2).equals("lib-name")) {
+            library = ClientLibrary.named(args.keyword(3));
         }
         byte[] current = name;
         return switch (subcommand) {

@@ -26,7 +26,12 @@ final class OwnWritesTest {
             Session session = new Session(commands, Passwords.NONE, 1, 1024, () -> {});
             Table hedged = keyspace.table("users");
 
-            accept(session, "MSET", "a", "b", "c", "d");
+            WriteStep write = (WriteStep) accept(session, "MSET", "a", "b", "c", "d");
+            accept(session, "SET", "d", "not applied");
+            Step pipelined = accept(session, "GET", "a");
+            write.start().forEach(session::onWritten);
+
+            assertThat(tableOf(pipelined)).isNotEqualTo(hedged);
 
             assertThat(Stream.of("a", "b", "c", "d"))
                     .filteredOn(key -> tableOf(accept(session, "GET", key)).equals(hedged))

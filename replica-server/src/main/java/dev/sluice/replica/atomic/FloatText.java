@@ -57,7 +57,8 @@ final class FloatText {
             return Binary.ZERO;
         }
         BigInteger power = new BigInteger(parts.group(4) == null ? "0" : parts.group(4))
-                .subtract(BigInteger.valueOf((isDecimal ? 1L : 4L) * parts.group(3).length()));
+                .subtract(BigInteger.valueOf(
+                        (isDecimal ? 1L : 4L) * parts.group(3).length()));
         // No digits could bring such a power back into range.
         if (power.bitLength() > (isDecimal ? 14 : 16)) {
             return null;

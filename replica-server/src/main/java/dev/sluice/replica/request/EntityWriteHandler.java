@@ -20,7 +20,10 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 
-/** Handles write_entities. Metrics count each request as a multi_put. */
+/**
+ * Handles write_entities. A throttle delays the reply and not the write, which could otherwise be overtaken by a newer write of a client
+ * that has given up on it.
+ */
 record EntityWriteHandler(Function<Gpid, Executor> reads, Clock clock) {
     void register(RpcHandlers handlers, WriteHandlers writes) {
         handlers.on(DataRpcs.WRITE_ENTITIES, Access.CLIENTS, (caller, header, request, responder) -> {
@@ -33,25 +36,25 @@ record EntityWriteHandler(Function<Gpid, Executor> reads, Clock clock) {
             }
             long deadlineMs = header.timeoutMs() > 0 ? clock.nowMs() + header.timeoutMs() : Long.MAX_VALUE;
             WriteHandlers.Demand demand = new WriteHandlers.Demand(
-                    RequestKind.MULTI_PUT,
                     operations.isEmpty() ? header.partitionHash() : hashOf(operations.get(0)),
                     operations.size(),
                     operations.stream().anyMatch(EntityOperations::addsData));
-            writes.admit(
-                    demand,
-                    header,
-                    request,
-                    responder,
-                    (replica, rules, same, reply) -> write(replica, rules, operations, deadlineMs, reply));
+            WriteHandlers.Admitted admitted = writes.admit(demand, header, request, responder);
+            if (admitted != null) {
+                write(admitted, operations, deadlineMs, responder);
+            }
         });
     }
 
     private void write(
-            Replica replica,
-            AppRules rules,
+            WriteHandlers.Admitted admitted,
             List<EntityOperation> operations,
             long deadlineMs,
             Responder<WriteEntitiesResponse> responder) {
+        Replica replica = admitted.replica();
+        AppRules rules = admitted.rules();
+        long delayMs = admitted.throttled().waitMs();
+        long replyAtMs = clock.nowMs() + delayMs;
         if (!FormatFeature.ENTITY_WRITES.isIn(replica.format())) {
             // Temporary, because a new cluster raises its format within moments.
             responder.fail(LimitExceededException.temporary(EntityOperations.NEEDS_UPGRADE));
@@ -62,6 +65,7 @@ record EntityWriteHandler(Function<Gpid, Executor> reads, Clock clock) {
             return;
         }
         EntityWrite write = new EntityWrite(operations, rules.values(), rules.history(), responder::reserveReplyBytes);
+        operations.forEach(each -> count(replica, each));
         responder.chargeRequestBytes(write.queuedBytesMax());
         replica.write(write, reads.apply(replica.gpid()), deadlineMs, (decree, error) -> {
             LimitExceededException refusal = write.refusal();
@@ -69,10 +73,27 @@ record EntityWriteHandler(Function<Gpid, Executor> reads, Clock clock) {
                 responder.fail(refusal);
             } else if (decree == null) {
                 responder.fail(error);
-            } else {
+            } else if (delayMs == 0) {
                 responder.reply(new WriteEntitiesResponse(write.results()));
+            } else {
+                WriteEntitiesResponse reply = new WriteEntitiesResponse(write.results()).setThrottled(true);
+                replica.loop().schedule(Math.max(0, replyAtMs - clock.nowMs()), () -> responder.reply(reply));
             }
         });
+    }
+
+    /** Metrics count each operation as the request of Pegasus that resembles it. */
+    private static void count(Replica replica, EntityOperation operation) {
+        RequestKind kind = switch (operation.getType()) {
+            case SET_STRING -> RequestKind.PUT;
+            case SET_FIELDS, EXPIRE, PERSIST -> RequestKind.MULTI_PUT;
+            case REMOVE_FIELDS, DELETE -> RequestKind.MULTI_REMOVE;
+            case INCREMENT, INCREMENT_FLOAT -> RequestKind.INCR;
+            case READ -> null;
+        };
+        if (kind != null) {
+            replica.requests().onWrite(kind, EntityOperations.bytesOf(List.of(operation)));
+        }
     }
 
     private static long hashOf(EntityOperation operation) {

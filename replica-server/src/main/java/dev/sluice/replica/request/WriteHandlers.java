@@ -29,6 +29,7 @@ import java.util.function.IntFunction;
 import java.util.function.LongFunction;
 import java.util.function.ToLongFunction;
 import org.apache.thrift.TBase;
+import org.jspecify.annotations.Nullable;
 
 /** Admits all writes, and handles those that need no read: put, remove, multi_put and multi_remove. */
 final class WriteHandlers {
@@ -80,51 +81,58 @@ final class WriteHandlers {
     <Q extends TBase<?, ?>, R extends TBase<?, ?>> void on(
             RpcHandlers handlers, RequestKind kind, Rpc<Q, R> rpc, ToLongFunction<Q> keyHash, Writing<Q, R> writing) {
         boolean addsData = kind != RequestKind.REMOVE && kind != RequestKind.MULTI_REMOVE;
-        handlers.on(
-                rpc,
-                Access.CLIENTS,
-                (caller, header, request, responder) -> admit(
-                        new Demand(kind, keyHash.applyAsLong(request), 1, addsData),
-                        header,
-                        request,
-                        responder,
-                        writing));
+        handlers.on(rpc, Access.CLIENTS, (caller, header, request, responder) -> {
+            Admitted admitted =
+                    admit(new Demand(keyHash.applyAsLong(request), 1, addsData), header, request, responder);
+            if (admitted != null) {
+                Replica replica = admitted.replica();
+                gates.applyVerdict(replica, admitted.throttled(), responder, false, () -> {
+                    replica.requests().onWrite(kind, header.bodyBytes());
+                    writing.write(replica, admitted.rules(), request, responder);
+                });
+            }
+        });
     }
 
     /** What admission needs to know of a request. Throttles count each of its {@code writes}. */
-    record Demand(RequestKind kind, long keyHash, int writes, boolean addsData) {}
+    record Demand(long keyHash, int writes, boolean addsData) {}
 
-    <Q, R> void admit(Demand demand, RequestHeader header, Q request, Responder<R> responder, Writing<Q, R> writing) {
+    /** A write that may proceed. The caller applies the delay of {@code throttled}. */
+    record Admitted(Replica replica, AppRules rules, Throttle.Verdict throttled) {}
+
+    /** Returns null if the request is refused. */
+    @Nullable
+    Admitted admit(Demand demand, RequestHeader header, Object request, Responder<?> responder) {
         Replica replica = gates.find(header.gpid(), responder);
         if (replica == null) {
-            return;
+            return null;
         }
         PartitionThrottles gate = gates.of(replica);
         Admission.Verdict verdict = admission.ofWrite(replica.view(), gate.rules(), header, demand.keyHash());
-        if (verdict == Admission.Verdict.SERVE) {
-            Optional<String> overQuota = quotaAdvice.apply(header.gpid().appId());
-            if (demand.addsData() && overQuota.isPresent()) {
-                replica.requests().onRejectedWrite();
-                responder.fail(LimitExceededException.ofDisk(
-                        "the app is over its " + AppLimits.QUOTA + " ('ls -d' shows it); " + overQuota.get()));
-                return;
-            }
-            if (!admitsRows(request, header, responder)) {
-                return;
-            }
-            Throttle.Verdict throttled = gate.ofWrite(header, demand.writes(), clock.nowMs());
-            if (throttled.rejected()) {
-                replica.requests().onRejectedWrite();
-            } else if (throttled.waitMs() > 0) {
-                replica.requests().onDelayedWrite();
-            }
-            gates.applyVerdict(replica, throttled, responder, false, () -> {
-                replica.requests().onWrite(demand.kind(), header.bodyBytes());
-                writing.write(replica, gate.rules(), request, responder);
-            });
-        } else {
+        if (verdict != Admission.Verdict.SERVE) {
             admission.refuse(verdict, responder);
+            return null;
         }
+        Optional<String> overQuota = quotaAdvice.apply(header.gpid().appId());
+        if (demand.addsData() && overQuota.isPresent()) {
+            replica.requests().onRejectedWrite();
+            responder.fail(LimitExceededException.ofDisk(
+                    "the app is over its " + AppLimits.QUOTA + " ('ls -d' shows it); " + overQuota.get()));
+            return null;
+        }
+        if (!admitsRows(request, header, responder)) {
+            return null;
+        }
+        Throttle.Verdict throttled = gate.ofWrite(header, demand.writes(), clock.nowMs());
+        if (throttled.rejected()) {
+            replica.requests().onRejectedWrite();
+            gates.applyVerdict(replica, throttled, responder, false, () -> {});
+            return null;
+        }
+        if (throttled.waitMs() > 0) {
+            replica.requests().onDelayedWrite();
+        }
+        return new Admitted(replica, gate.rules(), throttled);
     }
 
     /** Charges the memory for a write's rows before they are built. Returns false if the write was rejected as too large. */

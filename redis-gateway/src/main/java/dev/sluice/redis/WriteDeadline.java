@@ -1,0 +1,142 @@
+package dev.sluice.redis;
+
+import dev.sluice.redis.command.ClientLibrary;
+import java.util.function.Supplier;
+
+/**
+ * Decides until when one connection's client still waits for a pipeline that writes. Afterwards, the client may have resent the pipeline
+ * or sent newer writes, so the gateway must have answered and must apply nothing more. Does no I/O.
+ *
+ * <p>The timeout counts from a command's arrival. Most clients restart their timer with each reply, so the time up to a reply is
+ * <em>excused</em> for the commands behind it.
+ */
+final class WriteDeadline {
+    /** The period of {@link #onTick}. */
+    static final long TICK_MS = 25;
+
+    /** Reads may end this long after the writes before them. */
+    private static final long READ_GRACE_MS = 100;
+
+    /** A reply that is later than this after its deadline may not have reached the client in time. */
+    private static final long REPLY_GRACE_MS = 250;
+
+    /** Ticks and not milliseconds, because a busy gateway sees a close late. */
+    private static final int QUIET_TICKS = 2;
+
+    /** A healthy cluster answers within this time, plus a millisecond for every few commands. */
+    private static final long PROMPT_MS = 50;
+
+    private static final int PROMPT_COMMANDS_PER_MS = 8;
+
+    /** Less input than this arrives in one piece. */
+    private static final int SEGMENT_BYTES = 1_000;
+
+    private final int configuredMs;
+    private final Supplier<ClientLibrary> library;
+    private long excusedMs;
+    private long silentSinceMs;
+    private long throttledUntilMs = Long.MIN_VALUE;
+    private long lastWriteMs;
+    private long inputBytes;
+    private int commandsRun;
+    private int quietTicks;
+    private boolean hasWrite;
+    private boolean hasIncrement;
+    private boolean isClosed;
+    private boolean isAbandoned;
+
+    /** @param configuredMs 0 for the timeout that suits the library */
+    WriteDeadline(int configuredMs, Supplier<ClientLibrary> library) {
+        this.configuredMs = configuredMs;
+        this.library = library;
+    }
+
+    int timeoutMs() {
+        return configuredMs > 0 ? configuredMs : library.get().writeTimeoutMs();
+    }
+
+    /**
+     * Returns the arrival of the input's commands, for the other methods.
+     *
+     * @param wasIdle whether all earlier commands are answered
+     */
+    long onInput(int bytes, boolean wasIdle, long nowMs) {
+        if (wasIdle) {
+            // The start of a long pipeline may be answered before its rest arrives.
+            hasWrite &= inputBytes >= SEGMENT_BYTES && nowMs - lastWriteMs < timeoutMs();
+            hasIncrement &= hasWrite;
+            inputBytes = 0;
+            silentSinceMs = nowMs;
+        }
+        inputBytes += bytes;
+        quietTicks = 0;
+        return nowMs - excusedMs;
+    }
+
+    void onWrite(boolean increments, long nowMs) {
+        hasWrite = true;
+        hasIncrement |= increments;
+        lastWriteMs = nowMs;
+    }
+
+    /** Whether the current pipeline writes. Otherwise a resend is harmless, and no deadline applies. */
+    boolean hasWrite() {
+        return hasWrite;
+    }
+
+    void onRun(int commands) {
+        commandsRun += commands;
+    }
+
+    void onThrottled(long nowMs) {
+        throttledUntilMs = nowMs + timeoutMs();
+    }
+
+    /** The client has replies to read. */
+    void onReply(long nowMs) {
+        long silentMs = nowMs - silentSinceMs;
+        boolean isHealthy = nowMs >= throttledUntilMs && silentMs <= PROMPT_MS + commandsRun / PROMPT_COMMANDS_PER_MS;
+        boolean isExcused = switch (library.get()) {
+            case GO_REDIS -> false;
+            // It may be go-redis, whose resend would double the increments, or a bulk writer with an endless pipeline.
+            case UNKNOWN -> isHealthy || !hasIncrement;
+            default -> true;
+        };
+        if (isExcused && silentMs <= timeoutMs() + REPLY_GRACE_MS) {
+            excusedMs += silentMs;
+        }
+        silentSinceMs = nowMs;
+        commandsRun = 0;
+    }
+
+    /** @param isReading false while the gateway would not notice further input */
+    void onTick(boolean isReading, long nowMs) {
+        quietTicks += isReading && !isClosed ? 1 : 0;
+        isAbandoned |= isClosed && nowMs - silentSinceMs > timeoutMs() / 2;
+    }
+
+    /** A client that closes after a wait has given up. One that closes at once wants its writes, but cannot wait for a failover. */
+    void onClosed(long nowMs) {
+        isClosed = true;
+        isAbandoned |= quietTicks >= QUIET_TICKS;
+        onTick(false, nowMs);
+    }
+
+    boolean isAbandoned() {
+        return isAbandoned;
+    }
+
+    /** When a write must have ended. */
+    long endMs(long arrival) {
+        return Math.min(arrival + excusedMs, silentSinceMs) + timeoutMs();
+    }
+
+    /** A write with very little time left would only have an unknown outcome. */
+    boolean mayStartWrite(long arrival, long nowMs) {
+        return !isAbandoned && endMs(arrival) - nowMs > timeoutMs() / 10;
+    }
+
+    boolean mustFailReads(long arrival, long nowMs) {
+        return hasWrite && nowMs >= endMs(arrival) + READ_GRACE_MS;
+    }
+}
