@@ -524,6 +524,10 @@ final class Connection extends ChannelInboundHandlerAdapter
                         abort();
                     }
                 });
+        if (session.mayWrite()) {
+            // The deadline of writes counts from the last reply, which therefore must not wait for later work.
+            channel.flush();
+        }
         settle();
         return true;
     }

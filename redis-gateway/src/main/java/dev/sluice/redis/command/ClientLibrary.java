@@ -5,7 +5,7 @@ import java.util.stream.Stream;
 /** The Redis clients whose default timeouts are known, by the name that they send with {@code CLIENT SETINFO}. */
 public enum ClientLibrary {
     /** Since release 8, resends a whole pipeline after 5 s without a reply. */
-    REDIS_PY("redis-py", 4_000),
+    REDIS_PY("redis-py", 3_500),
     /** Resends a whole pipeline unless it has all replies within 3 s; 5 s in the latest releases. */
     GO_REDIS("go-redis", 2_500),
     /** Closes the connection after 2 s without a reply, and does not resend. */
