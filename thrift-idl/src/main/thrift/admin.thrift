@@ -134,6 +134,9 @@ struct QueryConfigResponse {
     // Only for an app that allows stale reads.
     1002: optional i64 membersVersion;  // changes with the members of any partition
     1003: optional map<i32, string> pendingPrimaries;  // host:port by partition: those omitted because they do not serve yet
+    // Why the app denies reads or writes; a replica's refusal carries no text.
+    1004: optional string whyNoReads;
+    1005: optional string whyNoWrites;
 }
 
 // ---- Apps

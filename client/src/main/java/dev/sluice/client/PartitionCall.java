@@ -408,7 +408,9 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
     private void fail(ErrorCode error, String cause) {
         String reason = RetryAction.after(error) == RetryAction.NEVER
                 ? cause
-                : cause + context.routing().explainOutage();
+                : cause
+                        + context.routing().explainDenial(isWrite)
+                        + context.routing().explainOutage();
         EpochReads epoch = context.epoch();
         String lost = epoch != null && error == ErrorCode.ERR_OBJECT_NOT_FOUND
                 ? "; no replica has epoch " + epoch.epoch()

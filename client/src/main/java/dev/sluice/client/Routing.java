@@ -50,6 +50,8 @@ final class Routing {
     private volatile @Nullable Confirmation confirmation;
     private volatile int reportedPartitionCount;
     private volatile boolean tracksSecondaries;
+    private volatile @Nullable String whyNoReads;
+    private volatile @Nullable String whyNoWrites;
     private EventLoop.Timer idleRenewal = () -> {};
     private @Nullable CompletableFuture<Snapshot> asking;
     private @Nullable CompletableFuture<Snapshot> confirming;
@@ -144,6 +146,12 @@ final class Routing {
                 .map(outage -> "; " + outage + ". Start the missing meta servers; until then, " + consequence
                         + StaleReadsEnv.NAME)
                 .orElse("");
+    }
+
+    /** Returns what to append to an error message; empty unless the meta leader last said that the app denies such requests. */
+    String explainDenial(boolean isWrite) {
+        String why = isWrite ? whyNoWrites : whyNoReads;
+        return why == null ? "" : "; " + why;
     }
 
     /** Starts with the routes that an earlier process saved. */
@@ -361,6 +369,8 @@ final class Routing {
             }
             default -> throw new ClientException(error, "configuration of table '" + table + "'");
         }
+        whyNoReads = reply.getWhyNoReads();
+        whyNoWrites = reply.getWhyNoWrites();
         int count = reply.getPartitionCount();
         if (count <= 0) {
             throw new ClientException(

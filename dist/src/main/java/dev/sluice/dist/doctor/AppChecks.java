@@ -3,6 +3,8 @@ package dev.sluice.dist.doctor;
 import dev.sluice.client.AdminClient;
 import dev.sluice.client.ClientException;
 import dev.sluice.client.LoadTargets;
+import dev.sluice.common.data.DenyEnv;
+import dev.sluice.common.data.RestoreEnvs;
 import dev.sluice.common.security.AppAccess;
 import dev.sluice.common.security.AppLimits;
 import dev.sluice.wire.admin.AppInfo;
@@ -39,6 +41,14 @@ final class AppChecks {
                     app.isSetQuotaAdvice()
                             ? app.getQuotaAdvice()
                             : "delete rows and compact the app, keep fewer generations, or raise " + AppLimits.QUOTA));
+        }
+        if (app.getEnvs().containsKey(DenyEnv.NAME) && !RestoreEnvs.isInProgress(app.getEnvs())) {
+            findings.add(Finding.problem(
+                    about,
+                    "it denies client requests, because its env " + DenyEnv.NAME + " is "
+                            + app.getEnvs().get(DenyEnv.NAME),
+                    "unless that is intended, run 'use " + app.getAppName() + "' and 'del_app_envs " + DenyEnv.NAME
+                            + "' in the shell"));
         }
         if (app.isSetAccessWarning()) {
             int colon = app.getAccessWarning().lastIndexOf(": ");

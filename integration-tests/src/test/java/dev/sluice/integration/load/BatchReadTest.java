@@ -225,7 +225,8 @@ final class BatchReadTest {
         assertThatThrownBy(() -> IntStream.range(0, 1000).forEach(i -> read(table, queries)))
                 .hasMessageContaining("ERR_BUSY");
         assertThatThrownBy(() -> read(client.table(denied).withTimeoutMs(1000), queries))
-                .hasMessageContaining("batch read of");
+                .hasMessageContaining("batch read of")
+                .hasMessageContaining("denies reads, because its env replica.deny_client_request is reconfig*read");
     }
 
     @Test

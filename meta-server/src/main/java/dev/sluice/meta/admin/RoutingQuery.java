@@ -2,6 +2,7 @@ package dev.sluice.meta.admin;
 
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
+import dev.sluice.common.data.DenyEnv;
 import dev.sluice.common.data.StaleReadsEnv;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.meta.state.App;
@@ -69,6 +70,8 @@ final class RoutingQuery {
                 }
             }
         }
+        DenyEnv.explain(app.name(), app.envs(), false).ifPresent(response::setWhyNoReads);
+        DenyEnv.explain(app.name(), app.envs(), true).ifPresent(response::setWhyNoWrites);
         return Restores.hasFailed(state, app) ? response.setRestoreFailed(true) : response;
     }
 
