@@ -103,12 +103,15 @@ public final class LoadView {
         return lines;
     }
 
-    /** Returns the progress of the load's current phase. */
+    /** Returns the progress of the load's current phase. A download's never falls, as it would until a new meta leader has all reports. */
     public int percent() {
         return switch (status.status()) {
             case BLS_INGESTING -> status.ingestPercent();
             case BLS_SUCCEED -> 100;
-            default -> transfer.map(LoadStatus.Transfer::percent).orElseGet(status::downloadPercent);
+            default ->
+                Math.max(
+                        (int) percentMeter.last(),
+                        transfer.map(LoadStatus.Transfer::percent).orElseGet(status::downloadPercent));
         };
     }
 

@@ -261,7 +261,8 @@ public final class LoadCommand implements Callable<Integer> {
     private LoadResult run(LoadJob job, LoadSettings settings, RunConsole terminal)
             throws BuildException, SourceException, IOException, StoppedException {
         try (SluiceClient client = connection.connect(ClientOptions.DEFAULTS)) {
-            RetryingCluster cluster = new RetryingCluster(client.admin(), settings.app(), timeout, terminal.stop());
+            RetryingCluster cluster =
+                    new RetryingCluster(client.admin(), settings.app(), timeout, terminal.stop(), terminal::say);
             try (RemoteInputs remote = new RemoteInputs(storeArgs, build.temporaryDirectory(), terminal.stop());
                     LoadInput opened = open(cluster, remote, terminal)) {
                 return job.run(cluster, opened).from(opened.snapshot());

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -37,10 +38,12 @@ final class RetryingCluster {
     private final String app;
     private final long timeoutMs;
     private final StopSignal stop;
+    private final Consumer<String> notices;
     private final Clock clock = new SystemClock();
     private long deadlineMs;
 
-    RetryingCluster(AdminClient admin, String app, Duration timeout, StopSignal stop) {
+    RetryingCluster(AdminClient admin, String app, Duration timeout, StopSignal stop, Consumer<String> notices) {
+        this.notices = notices;
         this.admin = admin;
         this.app = app;
         this.timeoutMs = timeout.toMillis();
@@ -83,13 +86,22 @@ final class RetryingCluster {
 
     /** Makes an idempotent call. After the timeout it throws the last failure. */
     <T> T call(Supplier<T> call) throws StoppedException {
+        boolean isSilent = false;
         while (true) {
             stop.throwIfStopped();
             try {
-                return call.get();
+                T answer = call.get();
+                if (isSilent) {
+                    notices.accept("the meta leader answers again");
+                }
+                return answer;
             } catch (ClientException e) {
                 if (!isUnanswered(e) || !pause()) {
                     throw e;
+                }
+                if (!isSilent) {
+                    isSilent = true;
+                    notices.accept("waiting for a meta leader: " + e.getMessage());
                 }
             }
         }

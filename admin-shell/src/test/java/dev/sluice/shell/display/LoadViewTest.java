@@ -51,6 +51,17 @@ public class LoadViewTest {
     }
 
     @Test
+    void progressDoesNotFallWhileANewLeaderHasNoReports() {
+        meter.record(0, 40);
+        LoadStatus status = status(
+                BulkLoadStatus.BLS_DOWNLOADING,
+                true,
+                partition(BulkLoadStatus.BLS_DOWNLOADING, downloaded(0), downloaded(0)));
+
+        assertThat(view(status).percent()).isEqualTo(40);
+    }
+
+    @Test
     void aTimeThatIsNotKnownIsNotShown() {
         LoadStatus status = new LoadStatus(
                 "orders",

@@ -31,7 +31,7 @@ final class LoadTables {
 
     private static TextTable allPartitions(LoadStatus status) {
         List<String> header = new ArrayList<>(List.of("partition_index", "partition_status"));
-        boolean downloading = status.status() == BulkLoadStatus.BLS_DOWNLOADING;
+        boolean downloading = hasDownloadProgress(status);
         boolean cleaning = isEnding(status.status());
         if (downloading) {
             header.add("download_progress(%)");
@@ -57,7 +57,7 @@ final class LoadTables {
     private static Optional<TextTable> singlePartition(LoadStatus status, int index) {
         LoadStatus.Partition partition = status.partitions().get(index);
         return switch (partition.status()) {
-            case BLS_DOWNLOADING ->
+            case BLS_DOWNLOADING, BLS_PAUSED ->
                 Optional.of(replicas(
                         partition, index, "download_progress(%)", PartitionBulkLoadState::getDownloadProgress));
             case BLS_INGESTING ->
@@ -70,7 +70,7 @@ final class LoadTables {
                 Optional.of(replicas(partition, index, "is_cleaned_up", state -> yesOrNo(state.isIsCleanedUp())));
             case BLS_PAUSING ->
                 Optional.of(replicas(partition, index, "is_paused", state -> yesOrNo(state.isIsPaused())));
-            case BLS_INVALID, BLS_PAUSED, BLS_DOWNLOADED -> Optional.empty();
+            case BLS_INVALID, BLS_DOWNLOADED -> Optional.empty();
         };
     }
 
@@ -92,7 +92,7 @@ final class LoadTables {
         if (status.status() == BulkLoadStatus.BLS_FAILED) {
             table.add("bulk_load_err", status.error());
         }
-        if (status.status() == BulkLoadStatus.BLS_DOWNLOADING) {
+        if (hasDownloadProgress(status)) {
             table.add("app_total_download_progress", status.downloadPercent());
         }
         if (status.status() == BulkLoadStatus.BLS_INGESTING) {
@@ -105,6 +105,13 @@ final class LoadTables {
             table.add("hint", detailed ? status.hint() : LoadExplanation.of(status));
         }
         return table;
+    }
+
+    private static boolean hasDownloadProgress(LoadStatus status) {
+        return switch (status.status()) {
+            case BLS_DOWNLOADING, BLS_PAUSING, BLS_PAUSED -> true;
+            default -> false;
+        };
     }
 
     private static boolean isEnding(BulkLoadStatus status) {

@@ -229,6 +229,8 @@ public final class LoadQuery {
         long done = 0;
         long perSecond = 0;
         long total = 0;
+        Map<HostPort, Long> leftByNode = new HashMap<>();
+        Map<HostPort, Long> rateByNode = new HashMap<>();
         for (int index = 0; index < load.partitions().size(); index++) {
             PartitionLoad partition = load.partitions().get(index);
             ManifestPin pin = partition.pin();
@@ -243,15 +245,27 @@ public final class LoadQuery {
                     total += bytes;
                     done += report.bytesDone();
                 }
-                perSecond += copies ? report.bytesPerSecond() : 0;
+                if (copies || report.phase() == MemberPhase.WAITING) {
+                    perSecond += report.bytesPerSecond();
+                    leftByNode.merge(replica.getKey(), bytes - report.bytesDone(), Long::sum);
+                    rateByNode.merge(replica.getKey(), report.bytesPerSecond(), Long::sum);
+                }
             }
         }
         if (load.phase().status() != BulkLoadStatus.BLS_DOWNLOADING || perSecond <= 0) {
             return Optional.empty();
         }
         LoadTransfer transfer = new LoadTransfer(Math.min(done, total), total, perSecond);
-        return Optional.of(
-                done < total ? transfer.setSecondsLeft((total - done + perSecond - 1) / perSecond) : transfer);
+        // Servers have their own limits, and the slowest decides.
+        long seconds = secondsFor(total - done, perSecond);
+        for (Map.Entry<HostPort, Long> node : leftByNode.entrySet()) {
+            seconds = Math.max(seconds, secondsFor(node.getValue(), rateByNode.getOrDefault(node.getKey(), 0L)));
+        }
+        return Optional.of(done < total ? transfer.setSecondsLeft(seconds) : transfer);
+    }
+
+    private static long secondsFor(long bytes, long perSecond) {
+        return perSecond <= 0 ? 0 : (bytes + perSecond - 1) / perSecond;
     }
 
     /** Describes what the partition is waiting for; empty if nothing. */

@@ -31,6 +31,18 @@ class LoadQueryTest {
     }
 
     @Test
+    void theSlowestServerDecidesTheTimeLeft() {
+        QueryBulkLoadResponse answer = query(
+                PINNED,
+                Map.of(
+                        PRIMARY,
+                        report(MemberPhase.DOWNLOADING, 0, 99),
+                        SECONDARY,
+                        report(MemberPhase.DOWNLOADING, 0, 1)));
+        assertThat(answer.getHintMsg()).contains("about 100 s left");
+    }
+
+    @Test
     void unknownValuesAreOmitted() {
         QueryBulkLoadResponse answer =
                 query(PINNED, Map.of(PRIMARY, staged(), SECONDARY, report(MemberPhase.DOWNLOADING, 100, 4)));
