@@ -4,6 +4,7 @@ import dev.sluice.bulkload.repack.SstRepacker;
 import dev.sluice.bulkload.store.BlockService;
 import dev.sluice.bulkload.store.BlockStores;
 import dev.sluice.bulkload.work.LoadThreads;
+import dev.sluice.bulkload.work.PoolShutdown;
 import dev.sluice.bulkload.work.ProcessorTurns;
 import dev.sluice.bulkload.work.Turns;
 import dev.sluice.common.HostPort;
@@ -218,7 +219,7 @@ public final class ReplicaServer implements AutoCloseable {
                 LearnServices.threadsFor(config.get(ReplicaOptions.LEARN_CONCURRENT_MAX)),
                 Integer.MAX_VALUE));
         ExecutorService saving = Executors.newCachedThreadPool(new LoadThreads("replica-save-" + address.port() + "-"));
-        opened.push(saving::shutdownNow);
+        opened.push(() -> PoolShutdown.withoutWaiting(saving));
         List<ThreadEventLoop> loops = new ArrayList<>();
         for (int i = 0; i < threads.loopsPerDisk() * disks.usable().size(); i++) {
             loops.add(closeOnShutdown(new ThreadEventLoop("replica-loop-" + address.port() + "-" + i)));

@@ -256,6 +256,10 @@ public record ReplicaWiring(
         ReplicaInfoHandlers.register(handlers, replicas, world.disks(), world.files());
         ReplicaInfoHandlers.registerMetaLeader(handlers, world.control(), stream::leader);
         world.loads().registerCommands(world.commands(), config);
+        HungStores.register(
+                world.commands(),
+                world.loads().downloader().storeCalls(),
+                world.appCheckpoints().slots());
         world.throttle().registerCommands(world.commands());
         ReplicaCommands.register(world.commands(), replicas, world.self(), world.clock());
         world.commands().registerBoolean("replica.deny-client", config, ReplicaOptions.DENY_CLIENTS);

@@ -36,6 +36,12 @@ record OptionType<T>(
             OptionType::printBytes,
             Long::compare,
             ValueType.LONG);
+    static final OptionType<Long> PLAIN_BYTES = new OptionType<>(
+            "bytes (a number with an optional suffix K, M, G, T)",
+            OptionType::parseBytes,
+            Object::toString,
+            Long::compare,
+            ValueType.LONG);
     static final OptionType<Long> MILLISECONDS = new OptionType<>(
             "milliseconds (a number with an optional suffix ms, s, m, h)",
             OptionType::parseMilliseconds,

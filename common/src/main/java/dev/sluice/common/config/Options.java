@@ -27,6 +27,11 @@ public final class Options {
         return new Option<>(section, name, OptionType.BYTES);
     }
 
+    /** Like {@link #bytes}, but shown and stored without a suffix, which servers of earlier releases would refuse. */
+    public static Option<Long> plainBytes(String section, String name) {
+        return new Option<>(section, name, OptionType.PLAIN_BYTES);
+    }
+
     /** A length of time in milliseconds; {@code 10s} is 10000. */
     public static Option<Long> milliseconds(String section, String name) {
         return new Option<>(section, name, OptionType.MILLISECONDS);

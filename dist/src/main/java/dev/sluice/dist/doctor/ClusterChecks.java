@@ -76,6 +76,7 @@ final class ClusterChecks {
         for (HostPort server : withDisks) {
             try {
                 findings.addAll(disks(server, admin.diskInfo(server, "").getDiskInfos()));
+                findings.addAll(BlockedWorkChecks.of(admin, server));
             } catch (ClientException e) {
                 findings.add(requestFailed(server.toString(), e, START_SERVER_ADVICE));
             }

@@ -53,7 +53,7 @@ final class OptionChecks {
     }
 
     /** An earlier release may lack the command. */
-    private static JsonNode query(AdminClient admin, HostPort server, String command) {
+    static JsonNode query(AdminClient admin, HostPort server, String command) {
         String answer = admin.remoteCommand(server, command, List.of());
         return ServerState.json(server, RemoteReply.of(answer).isUnknownCommand() ? "{}" : answer);
     }

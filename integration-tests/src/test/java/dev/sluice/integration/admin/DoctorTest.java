@@ -8,10 +8,12 @@ import dev.sluice.dist.doctor.DoctorCommand;
 import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.Readiness;
+import dev.sluice.replica.load.LoadSettings;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -59,6 +61,15 @@ final class DoctorTest {
                     .contains("ok       versions: all 3 servers run ")
                     .contains("ok       app users: all 2 partitions have all their replicas")
                     .doesNotContain("did not answer");
+
+            client.admin().createApp("shut", 1, 2, Map.of("replica.deny_client_request", "reconfig*write"), true);
+            client.admin()
+                    .remoteCommand(
+                            layout.replicaServers().get(0), LoadSettings.DOWNLOADING_COUNT_COMMAND, List.of("0"));
+            assertThat(doctor(config))
+                    .contains("PROBLEM  app shut: it denies client requests")
+                    .contains("PROBLEM  " + layout.replicaServers().get(0) + ": it has 0 download slots")
+                    .doesNotContain(layout.replicaServers().get(1) + ": it has 0");
 
             onebox.stopReplicaServer(1);
             assertThat(doctor(config))

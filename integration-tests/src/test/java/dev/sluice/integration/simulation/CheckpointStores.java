@@ -31,6 +31,7 @@ final class CheckpointStores {
     private final Set<String> hangingApps = new HashSet<>();
     private final TaskGate leaderWork = new TaskGate();
     private final TaskGate uploads = new TaskGate();
+    private final TaskGate requests = new TaskGate();
     private int hangingWriters;
 
     CheckpointStores(World world, FileSets fileSets) {
@@ -72,6 +73,11 @@ final class CheckpointStores {
         return leaderWork;
     }
 
+    /** The gate of the lookups with which the meta leader checks requests. */
+    TaskGate requests() {
+        return requests;
+    }
+
     /** The gate of the members' uploads. */
     TaskGate uploads() {
         return uploads;
@@ -79,7 +85,10 @@ final class CheckpointStores {
 
     /** Returns a meta server's threads for that store and owner, behind {@link #leaderWork} if they write checkpoints. */
     Executor metaThreads(String store, String owner, Executor threads) {
-        boolean writes = store.equals(FileSets.STORE) && owner.contains("backups") && !owner.startsWith("requests");
+        if (owner.startsWith("requests")) {
+            return requests.before(threads);
+        }
+        boolean writes = store.equals(FileSets.STORE) && owner.contains("backups");
         return writes ? leaderWork.before(threads) : threads;
     }
 

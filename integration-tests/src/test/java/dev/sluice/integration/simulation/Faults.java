@@ -110,6 +110,21 @@ final class Faults {
         }
     }
 
+    /** In some runs, the store hangs on one server, at the longest until everything heals. */
+    void hangStore() {
+        ForkableRandom ofStores = cluster.random().fork("hung stores");
+        if (cluster.bugInjection().equals(BugInjection.NONE) && ofStores.oneIn(4)) {
+            later(ofStores.between(100, 3_000), () -> {
+                SimulatedNode node =
+                        cluster.nodes().get(ofStores.nextInt(cluster.nodes().size()));
+                count("fault: store hangs");
+                world.logEvent("the store hangs on " + node);
+                node.mount().hang("", ofStores.nextBoolean());
+                later(ofStores.between(500, 12_000), node.mount()::wake);
+            });
+        }
+    }
+
     /** In some runs, a firewall drops the connections to one replica server, or those from it to the other replica servers. */
     void raiseFirewall() {
         ForkableRandom ofLinks = cluster.random().fork("firewalls");
@@ -340,6 +355,7 @@ final class Faults {
             killIfStillStopping(node);
             node.machine().repairDisk();
             node.machine().speed().recover();
+            node.mount().wake();
             resume(node.machine());
             if (!node.machine().isAlive()) {
                 node.start();

@@ -69,6 +69,7 @@ final class SimulatedNode {
     private HostPort address;
     private final Machine machine;
     private final Hardware hardware;
+    private final StoreMount mount;
     private final ForkableRandom chance;
     private @Nullable ReplicaWiring wired;
     private @Nullable NodeIdentity identity;
@@ -84,6 +85,7 @@ final class SimulatedNode {
         this.address = address;
         this.machine = machine;
         this.hardware = new Hardware(cluster);
+        this.mount = new StoreMount(cluster.world());
         this.chance = chance;
         machine.beforeRemoval(path -> DiscardInvariant.check(cluster, this, path));
     }
@@ -152,6 +154,10 @@ final class SimulatedNode {
     /** Applies only in a cluster of real size. */
     Hardware hardware() {
         return hardware;
+    }
+
+    StoreMount mount() {
+        return mount;
     }
 
     Machine machine() {
@@ -276,7 +282,9 @@ final class SimulatedNode {
                 new NodeLoads.World(
                         machine.disk(),
                         disks::reservations,
-                        hasRates ? hardware.stores() : cluster.stores(),
+                        hasRates
+                                ? hardware.stores()
+                                : mount.stores(cluster.fileSets().store()),
                         (sources, directory, targetBytes, keepsTombstones, onWritten, stop) -> {
                             cluster.world().count("files repacked", sources.size());
                             return Optional.of(FileSets.repack(machine.disk(), sources, directory, keepsTombstones));
@@ -287,9 +295,12 @@ final class SimulatedNode {
                         FaultPoints.none(),
                         DATA.get(0).path().resolve("loads-at-work")),
                 DOWNLOADS,
-                hasRates ? hardware.loadThreads(process) : speed.before(process.pool(chance, 30)),
+                hasRates
+                        ? hardware.loadThreads(process)
+                        : mount.threads(process, speed.before(process.pool(chance, 30))),
                 process.thread(chance, 10),
-                Runnable::run);
+                Runnable::run,
+                mount.sleeper());
         RpcHandlers handlers = new RpcHandlers();
         commands = new RemoteCommands(ServerInfo.startedAt(process.wallMs()));
         StandardCommands.register(commands(), new Settings(config), NO_METRICS, process);
@@ -319,7 +330,7 @@ final class SimulatedNode {
                                 cluster.checkpointStores().of(address),
                                 throttle.budget(),
                                 process,
-                                new TransferSlots(CHECKPOINT_WRITERS, throttle.budget(), process),
+                                new TransferSlots(CHECKPOINT_WRITERS, throttle.budget(), process, mount.sleeper()),
                                 cluster.checkpointStores().uploads().before(process.pool(chance, 100)),
                                 cluster.checkpointStores().sinks(machine, process)),
                         throttle,

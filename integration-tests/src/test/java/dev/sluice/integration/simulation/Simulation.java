@@ -94,6 +94,7 @@ final class Simulation {
         faults.loseDisk();
         faults.stallDisk();
         faults.stallReads();
+        faults.hangStore();
         faults.raiseFirewall();
         faults.breakCheckpoints();
         faults.replaceMetaServers();

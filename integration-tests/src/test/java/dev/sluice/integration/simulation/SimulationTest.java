@@ -126,6 +126,7 @@ final class SimulationTest {
             "fault: disk error",
             "fault: disk stalls",
             "fault: reads stall",
+            "fault: store hangs",
             "fault: firewall",
             "fault: quorum lost",
             "fault: wrong clock",

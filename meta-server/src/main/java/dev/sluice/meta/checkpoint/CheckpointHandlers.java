@@ -141,7 +141,9 @@ public final class CheckpointHandlers {
     private record Target(Place place, BlockStore store) {}
 
     private CompletableFuture<StartBackupAppResponse> start(Caller caller, StartBackupAppRequest request) {
-        return StoreLookup.query(
+        return StoreLookup.queryWithin(
+                leader,
+                StoreLookup.LIMIT_MS,
                 StoreLookup.threads(
                         stores,
                         storeThreads,

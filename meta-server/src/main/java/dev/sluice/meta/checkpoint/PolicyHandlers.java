@@ -54,7 +54,9 @@ public final class PolicyHandlers {
 
     /** A policy's checkpoints are stored in a directory named after it. */
     private CompletableFuture<BackupChangeResponse> add(Caller caller, AddBackupPolicyRequest request) {
-        return StoreLookup.query(
+        return StoreLookup.queryWithin(
+                leader,
+                StoreLookup.LIMIT_MS,
                 StoreLookup.threads(
                         stores, storeThreads, null, request.getProviderType(), "/" + request.getPolicyName(), ""),
                 () -> ScheduleHandlers.directory(

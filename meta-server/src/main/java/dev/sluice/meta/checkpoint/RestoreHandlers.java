@@ -107,7 +107,7 @@ public final class RestoreHandlers {
      * @param afterRegistration the gate for requests that count live nodes
      */
     public void register(LeaderGate gate, LeaderGate afterRegistration) {
-        afterRegistration.runAsyncFor(AdminRpcs.START_RESTORE, this::start, error -> refused(error, ""));
+        afterRegistration.runAsyncTimed(AdminRpcs.START_RESTORE, this::start, error -> refused(error, ""));
         gate.readOnLoop(AdminRpcs.QUERY_RESTORE_STATUS, this::query, RestoreHandlers::queryError);
     }
 
@@ -135,8 +135,11 @@ public final class RestoreHandlers {
     private record Found(
             LoadSource source, BulkLoadInfo info, boolean hasMarks, StoredSet described, List<StoredSet> reached) {}
 
-    private CompletableFuture<CreateAppResponse> start(Caller caller, StartRestoreRequest request) {
-        return StoreLookup.query(
+    private CompletableFuture<CreateAppResponse> start(Caller caller, long timeoutMs, StartRestoreRequest request) {
+        return StoreLookup.queryWithin(
+                leader,
+                // It reads up to 32 manifests, so a patient client gets more time.
+                Math.max(StoreLookup.LIMIT_MS, timeoutMs * 9 / 10),
                 StoreLookup.threads(
                         stores,
                         storeThreads,
@@ -325,7 +328,8 @@ public final class RestoreHandlers {
                         0,
                         loadOptions.verify(),
                         Math.min(loadOptions.minReplicaCount(), app.maxReplicaCount()),
-                        0,
+                        // Clients wait for a restore, while an app that loads still serves.
+                        LoadPlan.PRIORITY_MAX,
                         wallMs,
                         null,
                         null)

@@ -63,7 +63,9 @@ public final class ScheduleHandlers {
         if (!wanted.isSetPlace()) {
             return leader.submit(decide(wanted, Optional.empty()));
         }
-        return StoreLookup.query(
+        return StoreLookup.queryWithin(
+                leader,
+                StoreLookup.LIMIT_MS,
                 StoreLookup.threads(stores, storeThreads, wanted.getPlace(), null, null, ""),
                 () -> directory(
                         stores,

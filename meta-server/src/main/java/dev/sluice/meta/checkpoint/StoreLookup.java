@@ -4,10 +4,13 @@ import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.store.BlockStoreException;
 import dev.sluice.bulkload.store.BlockStores;
 import dev.sluice.common.ErrorCode;
+import dev.sluice.common.time.EventLoop;
+import dev.sluice.meta.leader.MetaLeader;
 import dev.sluice.meta.load.StoreExecutors;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 final class StoreLookup {
     /** The pool for unknown store names from clients, and for places whose store is not resolved yet. */
     private static final String UNKNOWN_STORE = "unknown";
+
+    /** Shorter than a client's default timeout, so that the client learns the cause. */
+    static final long LIMIT_MS = 9_000;
 
     private StoreLookup() {}
 
@@ -55,6 +61,29 @@ final class StoreLookup {
             threads(stores, storeThreads, null, found.provider(), found.path(), app)
                     .execute(question);
         });
+    }
+
+    /** Like {@link #query}, but refuses the request at the limit. A store that answers later starts nothing. */
+    static <T, R> CompletableFuture<R> queryWithin(
+            MetaLeader leader,
+            long limitMs,
+            Executor threads,
+            StoreCall<T> question,
+            Function<T, CompletableFuture<R>> then,
+            BiFunction<ErrorCode, String, R> refuse) {
+        AtomicBoolean isDecided = new AtomicBoolean();
+        CompletableFuture<R> late = new CompletableFuture<>();
+        EventLoop.Timer limit = leader.schedule(limitMs, () -> {
+            if (!isDecided.getAndSet(true)) {
+                late.complete(refuse.apply(
+                        ErrorCode.ERR_FS_INTERNAL,
+                        "the store did not answer the meta leader within " + limitMs / 1000
+                                + " s, so nothing was changed: check the mount or the connection on the meta servers"));
+            }
+        });
+        return query(threads, question, found -> isDecided.getAndSet(true) ? late : then.apply(found), refuse)
+                .applyToEither(late, reply -> reply)
+                .whenComplete((reply, failure) -> limit.cancel());
     }
 
     /**

@@ -107,6 +107,11 @@ public final class MetaLeader {
         return CompletableFuture.supplyAsync(() -> question.apply(state), loop::execute);
     }
 
+    /** Runs the task on the event loop after the delay. Thread-safe. */
+    public EventLoop.Timer schedule(long delayMs, Runnable task) {
+        return loop.schedule(delayMs, task);
+    }
+
     /** The leader's wall clock, checked against those of the replica servers. Thread-safe. */
     public ClusterClock clock() {
         return clock;

@@ -90,21 +90,27 @@ final class ManifestReader implements AutoCloseable {
      * @param now the time from which live rows are counted, in seconds since 2016
      */
     void read(AppLoad load, int format, long now, Consumer<PinnedSet> onRead, Consumer<LoadError> onFailed) {
-        // Opening the store may block too.
-        threads(load).execute(() -> readInfo(load, format, now, onRead, onFailed));
+        LoadSource set = load.plan().source();
+        // Opening the store may block too, and earlier reads that hang may occupy all threads.
+        CompletableFuture<BlockStore> opened = withinLimit(
+                new CompletableFuture<>(), set.location().infoPath(), set.provider(), limitMs(set.provider()));
+        var unused = opened.whenComplete((store, failure) -> {
+            if (failure == null) {
+                readInfo(load, format, now, new FileSetSource(store, set.location()), onRead, onFailed);
+            } else {
+                onFailed.accept(error(failure));
+            }
+        });
+        threads(load).execute(() -> complete(opened, () -> stores.require(set.provider())));
     }
 
     private void readInfo(
-            AppLoad load, int format, long now, Consumer<PinnedSet> onRead, Consumer<LoadError> onFailed) {
-        FileSetSource source;
-        try {
-            source = new FileSetSource(
-                    stores.require(load.plan().source().provider()),
-                    load.plan().source().location());
-        } catch (SourceException e) {
-            onFailed.accept(error(e));
-            return;
-        }
+            AppLoad load,
+            int format,
+            long now,
+            FileSetSource source,
+            Consumer<PinnedSet> onRead,
+            Consumer<LoadError> onFailed) {
         String store = load.plan().source().provider();
         String infoPath = source.location().infoPath();
         CompletableFuture<BulkLoadInfo> described = new CompletableFuture<>();
@@ -115,7 +121,7 @@ final class ManifestReader implements AutoCloseable {
                 onFailed.accept(error(failure));
             }
         });
-        complete(withinLimit(described, infoPath, store, limitMs(source)), () -> {
+        complete(withinLimit(described, infoPath, store, limitMs(store)), () -> {
             BulkLoadInfo info = retried(source.store(), infoPath, source::readInfo);
             info.requireFits(infoPath, load.plan().appId(), load.partitions().size());
             return info;
@@ -189,7 +195,7 @@ final class ManifestReader implements AutoCloseable {
             threads(load).execute(() -> {
                 if (!all.isDone()) {
                     complete(
-                            withinLimit(read, gpid, store, limitMs(source)),
+                            withinLimit(read, gpid, store, limitMs(store)),
                             () -> pin(gpid, source, info, partition, formatCheck, now));
                 }
             });
@@ -222,7 +228,7 @@ final class ManifestReader implements AutoCloseable {
         CompletableFuture<PinnedSet> checked = new CompletableFuture<>();
         String infoPath = source.location().infoPath();
         threads(load)
-                .execute(() -> complete(withinLimit(checked, infoPath, store, limitMs(source)), () -> {
+                .execute(() -> complete(withinLimit(checked, infoPath, store, limitMs(store)), () -> {
                     BulkLoadInfo info = retried(source.store(), infoPath, source::readInfo);
                     info.requireFits(infoPath, load.plan().appId(), pins.size());
                     for (int index = 0; index < pins.size(); index++) {
@@ -250,8 +256,8 @@ final class ManifestReader implements AutoCloseable {
         }
     }
 
-    private long limitMs(FileSetSource source) {
-        return limitMs + source.store().retryMs().orElse(0);
+    private long limitMs(String store) {
+        return limitMs + stores.retryMs(store).orElse(0);
     }
 
     /** Fails {@code result} on timeout, with an error that names the store. */

@@ -108,7 +108,8 @@ final class UploadAttempt {
     void start() {
         CompletableFuture<Boolean> granted = new CompletableFuture<>();
         int priority = -node.slots().countOf(gpid.appId());
-        slot = node.slots().acquire(gpid.appId(), gpid.toString(), priority, () -> granted.complete(true));
+        slot = node.slots()
+                .acquireIn(order.getRoot(), gpid.appId(), gpid.toString(), priority, () -> granted.complete(true));
         var unused = granted.thenRun(this::launch);
     }
 
@@ -142,7 +143,7 @@ final class UploadAttempt {
     /** Fails an attempt that waits behind hung uploads of its own app, because it would wait for ever. Returns true if it did. */
     boolean failIfBlocked() {
         long forMs = HUNG_MS + node.stores().retryMs(order.getProviderName()).orElse(0);
-        if (!node.slots().isBlocked(gpid.appId(), forMs) || !hasSnapshot.compareAndSet(true, false)) {
+        if (!node.slots().isBlocked(Objects.requireNonNull(slot), forMs) || !hasSnapshot.compareAndSet(true, false)) {
             return false;
         }
         rows.close();
@@ -431,6 +432,7 @@ final class UploadAttempt {
             takenOver.addAndGet(writtenBytes); // shows progress while the rows stand still
         }
         onProgress(rowsDone, bytesDone);
+        Objects.requireNonNull(slot).pass(stop);
     }
 
     private FileSetLocation location(long epoch) {
@@ -483,6 +485,7 @@ final class UploadAttempt {
                         bytes += unseen;
                         unseen = 0;
                         onProgress(count, bytes);
+                        Objects.requireNonNull(slot).pass(stop);
                     }
                 }
                 String digest = sink.finish().digest();

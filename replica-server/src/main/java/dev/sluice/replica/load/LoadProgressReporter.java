@@ -38,6 +38,7 @@ final class LoadProgressReporter {
     private MemberReport report;
     private long sequence;
     private String obstacle = "";
+    private String standstill = "";
     /** The load in the leader's directive to this replica while it is not in a group; 0 for none. */
     private long outsideGroupLoadId;
 
@@ -116,6 +117,14 @@ final class LoadProgressReporter {
         }
     }
 
+    /** Records why the download moves no bytes; empty if it does. */
+    void onStandstill(String reason) {
+        if (!standstill.equals(reason)) {
+            standstill = reason;
+            scheduleReport(0);
+        }
+    }
+
     /** Sends a report immediately. */
     void reportNow() {
         sequence = node.nextReportSequence();
@@ -179,7 +188,7 @@ final class LoadProgressReporter {
         return amend.apply(MemberReport.of(
                 load.get(),
                 progress,
-                node.delayReasons(queuePosition.getAsInt(), obstacle),
+                node.delayReasons(queuePosition.getAsInt(), obstacle, standstill),
                 sequence,
                 target.incarnation()));
     }

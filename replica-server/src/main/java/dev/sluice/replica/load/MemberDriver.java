@@ -268,7 +268,11 @@ final class MemberDriver implements ReplicaLoads {
         } else if (effect instanceof MemberEffect.ReleaseSlot) {
             slot.release();
         } else if (effect instanceof MemberEffect.Fetch fetch) {
-            begin(fetch.order(), fetch.attempt(), false, relay(fetch.order())).startFetch(prefetcher.handOver());
+            StagingAttempt attempt = begin(fetch.order(), fetch.attempt(), false, relay(fetch.order()));
+            new DownloadWatch(
+                            node, target.loop(), fetch.order(), attempt, slot.ticket(), progressReporter::onStandstill)
+                    .start();
+            attempt.startFetch(prefetcher.handOver(), slot.ticket());
         } else if (effect instanceof MemberEffect.CheckGeneration check) {
             checkGenerationRetained(check);
         } else if (effect instanceof MemberEffect.Verify verify) {

@@ -10,6 +10,8 @@ import dev.sluice.bulkload.transfer.Downloader;
 import dev.sluice.bulkload.transfer.TransferSlots;
 import dev.sluice.bulkload.verify.PartitionVerifier;
 import dev.sluice.bulkload.work.LoadThreads;
+import dev.sluice.bulkload.work.PoolShutdown;
+import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.command.RemoteCommands;
 import dev.sluice.common.config.Config;
@@ -115,6 +117,7 @@ public final class NodeLoads implements ReplicaLoads.Factory, AutoCloseable {
                 fetchers,
                 deleter,
                 fetchers,
+                StopSignal::sleep,
                 Stream.concat(workers.pools().stream(), Stream.of(fetchers, deleter))
                         .toList());
     }
@@ -128,6 +131,17 @@ public final class NodeLoads implements ReplicaLoads.Factory, AutoCloseable {
      * @param readers run reads from the stores
      */
     public NodeLoads(World world, DownloadOptions options, Executor workers, Executor deleter, Executor readers) {
+        this(world, options, workers, deleter, readers, StopSignal::sleep);
+    }
+
+    /** Also controls how a worker waits for its download slot. */
+    public NodeLoads(
+            World world,
+            DownloadOptions options,
+            Executor workers,
+            Executor deleter,
+            Executor readers,
+            TransferSlots.Sleeper sleeper) {
         this(
                 world,
                 new Downloader(
@@ -136,6 +150,7 @@ public final class NodeLoads implements ReplicaLoads.Factory, AutoCloseable {
                 workers,
                 deleter,
                 Runnable::run,
+                sleeper,
                 List.of());
     }
 
@@ -146,6 +161,7 @@ public final class NodeLoads implements ReplicaLoads.Factory, AutoCloseable {
             Executor fetchers,
             Executor deleter,
             Executor crashWriter,
+            TransferSlots.Sleeper sleeper,
             List<ExecutorService> own) {
         this.world = world;
         this.running = new RunningLoads(world.clock);
@@ -154,7 +170,8 @@ public final class NodeLoads implements ReplicaLoads.Factory, AutoCloseable {
         this.slots = new TransferSlots(
                 crashGuard.slots(world.config.get(LoadSettings.DOWNLOADING_COUNT_MAX)),
                 world.throttle.budget(),
-                world.clock);
+                world.clock,
+                sleeper);
         this.downloader = downloader;
         this.verifier = new PartitionVerifier(world.files, world.throttle.budget()::takeTurn);
         this.workers = workers;
@@ -305,9 +322,9 @@ public final class NodeLoads implements ReplicaLoads.Factory, AutoCloseable {
         return world.clock;
     }
 
-    NodeDelayReasons delayReasons(int waitBefore, String obstacle) {
+    NodeDelayReasons delayReasons(int waitBefore, String obstacle, String standstill) {
         return new NodeDelayReasons(
-                waitBefore, obstacle, crashGuard.count(), throttle().state().hint());
+                waitBefore, obstacle, crashGuard.count(), throttle().state().hint(), standstill);
     }
 
     /** What keeps the app from getting a slot, apart from its own downloads. */
@@ -402,6 +419,6 @@ public final class NodeLoads implements ReplicaLoads.Factory, AutoCloseable {
     @Override
     public void close() {
         downloader.close();
-        own.forEach(ExecutorService::shutdownNow);
+        own.forEach(PoolShutdown::withoutWaiting);
     }
 }

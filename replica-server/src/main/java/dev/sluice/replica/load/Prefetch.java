@@ -14,7 +14,9 @@ import dev.sluice.bulkload.transfer.DownloadOutcome;
 import dev.sluice.bulkload.transfer.PrefetchedFiles;
 import dev.sluice.bulkload.transfer.PrefetchedFiles.Checked;
 import dev.sluice.bulkload.transfer.Relay;
+import dev.sluice.bulkload.transfer.SlotGate;
 import dev.sluice.bulkload.transfer.StagedCopy;
+import dev.sluice.bulkload.transfer.StoreCalls;
 import dev.sluice.bulkload.verify.VerifyMode;
 import dev.sluice.bulkload.verify.VerifyRequest;
 import dev.sluice.bulkload.work.StopSignal;
@@ -112,8 +114,12 @@ final class Prefetch {
 
     private void start(Job job, StopSignal ofJob) {
         StopSignal.Registration registration = stop.onStop(ofJob::stop);
+        SlotGate gate = slot.ticket();
+        CompletableFuture<Boolean> abandoned = new CompletableFuture<>();
         ended = CompletableFuture.completedFuture(job)
-                .thenComposeAsync(next -> download(next, ofJob), node::executeFetch)
+                .thenComposeAsync(
+                        next -> download(next, ofJob, gate, () -> abandoned.complete(false)), node::executeFetch)
+                .applyToEither(abandoned, isComplete -> isComplete)
                 .thenCompose(isComplete -> isComplete && job.hint.verifiesMd5() && job.hint.verifiesRows()
                         ? CompletableFuture.runAsync(() -> verifyRows(job, ofJob), node.workers(PRIORITY))
                         : CompletableFuture.completedFuture(null))
@@ -138,16 +144,19 @@ final class Prefetch {
     }
 
     /** Runs on a pool. The result is true if the file is complete. */
-    private CompletableFuture<Boolean> download(Job job, StopSignal ofJob) {
+    private CompletableFuture<Boolean> download(Job job, StopSignal ofJob, SlotGate gate, Runnable onAbandoned) {
         SstFile file = job.file;
         BlockStore store;
         try {
-            store = node.stores().require(job.hint.provider());
-            if (ofJob.isStopped()
-                    || node.downloader().links(store)
-                    || !node.downloader().hasRoom(files.directory(), file.size())) {
+            ofJob.throwIfStopped();
+            StoreCalls.Work calls = node.downloader().storeCalls().begin(job.hint.partitionPath(), ofJob, onAbandoned);
+            calls.requireCapacity();
+            store = calls.call(() -> node.stores().require(job.hint.provider()));
+            if (node.downloader().links(store) || !node.downloader().hasRoom(files.directory(), file.size())) {
                 return CompletableFuture.completedFuture(false);
             }
+        } catch (StoppedException e) {
+            return CompletableFuture.completedFuture(false);
         } catch (SourceException | IOException e) {
             logSkipped(file, e);
             return CompletableFuture.completedFuture(false);
@@ -163,6 +172,7 @@ final class Prefetch {
                         Relay.NONE,
                         copy,
                         !job.hint.verifiesMd5(),
+                        gate,
                         progress -> target.loop().execute(slot::onProgress));
         StopSignal.Registration registration = ofJob.onStop(download::stop);
         return download.outcome().thenApply(outcome -> {

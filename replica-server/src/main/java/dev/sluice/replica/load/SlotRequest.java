@@ -2,6 +2,7 @@ package dev.sluice.replica.load;
 
 import dev.sluice.bulkload.transfer.TransferSlots;
 import dev.sluice.common.time.EventLoop;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -71,7 +72,12 @@ final class SlotRequest {
         }
     }
 
-    /** Keeps the slot until the work has ended, so that threads that hang in a store remain counted. */
+    /** The granted slot. */
+    TransferSlots.Ticket ticket() {
+        return Objects.requireNonNull(ticket);
+    }
+
+    /** Keeps the slot until the work has ended. */
     void releaseAfter(CompletableFuture<?> workEnded) {
         TransferSlots.Ticket held = ticket;
         if (held != null && held.isGranted()) {

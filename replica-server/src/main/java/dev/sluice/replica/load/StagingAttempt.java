@@ -10,6 +10,7 @@ import dev.sluice.bulkload.load.FileTotals;
 import dev.sluice.bulkload.load.LoadError;
 import dev.sluice.bulkload.load.LoadOrder;
 import dev.sluice.bulkload.load.member.StagingRules;
+import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.store.GuardedStore;
 import dev.sluice.bulkload.store.PartitionSource;
 import dev.sluice.bulkload.store.Patience;
@@ -18,8 +19,10 @@ import dev.sluice.bulkload.transfer.DownloadOutcome;
 import dev.sluice.bulkload.transfer.DownloadProgress;
 import dev.sluice.bulkload.transfer.PrefetchedFiles;
 import dev.sluice.bulkload.transfer.Relay;
+import dev.sluice.bulkload.transfer.SlotGate;
 import dev.sluice.bulkload.transfer.StagedCopy;
 import dev.sluice.bulkload.transfer.StagingDirectory;
+import dev.sluice.bulkload.transfer.StoreCalls;
 import dev.sluice.bulkload.verify.VerifyMode;
 import dev.sluice.bulkload.verify.VerifyRequest;
 import dev.sluice.bulkload.work.StopSignal;
@@ -34,6 +37,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -62,7 +66,9 @@ final class StagingAttempt {
     private final Relay relay;
     private final StopSignal stop = new StopSignal();
     private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
+    private final AtomicBoolean isEnding = new AtomicBoolean();
     private volatile boolean begun;
+    private volatile @Nullable SourceException abortedBy;
 
     /** Receives progress and the result, on any thread. */
     interface Listener {
@@ -107,12 +113,30 @@ final class StagingAttempt {
         stop.stop();
     }
 
+    /** Stops the work, and reports it as failed. */
+    void abort(SourceException cause) {
+        abortedBy = cause;
+        stop.stop();
+    }
+
+    private void endStopped() {
+        SourceException cause = abortedBy;
+        if (cause == null) {
+            end(listener::onStopped);
+        } else {
+            fail(cause);
+        }
+    }
+
     /** Completes once the work has stopped and the listener has received the result. */
     CompletableFuture<?> ended() {
         return ended;
     }
 
     private void end(Runnable notification) {
+        if (isEnding.getAndSet(true)) {
+            return; // the store has answered an abandoned thread
+        }
         try {
             if (begun) {
                 node.onWorkEnded();
@@ -124,23 +148,26 @@ final class StagingAttempt {
     }
 
     /** Starts the download once the prefetched files are released, or at a stop, which must not wait for them. */
-    void startFetch(CompletableFuture<Optional<PrefetchedFiles>> prefetched) {
+    void startFetch(CompletableFuture<Optional<PrefetchedFiles>> prefetched, SlotGate slot) {
         CompletableFuture<Optional<PrefetchedFiles>> released = prefetched.copy();
         StopSignal.Registration registration = stop.onStop(() -> released.complete(Optional.empty()));
         var unused = released.thenAccept(files -> {
             registration.close();
-            startFetch(files);
+            startFetch(files, slot);
         });
     }
 
-    private void startFetch(Optional<PrefetchedFiles> prefetched) {
+    private void startFetch(Optional<PrefetchedFiles> prefetched, SlotGate slot) {
         start(node::executeFetch, () -> {
-            PartitionSource source = new PartitionSource(
-                    GuardedStore.confinedTo(node.stores().require(order.provider()), order.allowedSets()),
-                    order.partitionPath());
-            Manifest manifest = readManifest(source);
+            stop.throwIfStopped();
+            StoreCalls.Work calls = node.downloader().storeCalls().begin(order.partitionPath(), stop, this::endStopped);
+            calls.requireCapacity();
+            BlockStore store = calls.call(() -> node.stores().require(order.provider()));
+            PartitionSource source =
+                    new PartitionSource(GuardedStore.confinedTo(store, order.allowedSets()), order.partitionPath());
+            Manifest manifest = readManifest(source, calls);
             listener.onManifest(totals(manifest));
-            fetch(source, manifest, prefetched);
+            fetch(source, manifest, prefetched, slot);
         });
     }
 
@@ -233,7 +260,7 @@ final class StagingAttempt {
         }
     }
 
-    private void fetch(PartitionSource source, Manifest manifest, Optional<PrefetchedFiles> prefetched)
+    private void fetch(PartitionSource source, Manifest manifest, Optional<PrefetchedFiles> prefetched, SlotGate slot)
             throws StoppedException {
         stop.throwIfStopped();
         StagedCopy copy = new StagedCopy(
@@ -245,7 +272,8 @@ final class StagingAttempt {
         node.relayServer().offer(gpid, order.loadId(), order.manifestDigest(), copy);
         // The member that checks the MD5 for the whole group does so during the download.
         boolean isMd5Later = rules.isMd5Later() && !rules.comparesMd5ForAll();
-        Download download = node.downloader().start(source, manifest, relay, copy, isMd5Later, listener::onProgress);
+        Download download =
+                node.downloader().start(source, manifest, relay, copy, isMd5Later, slot, listener::onProgress);
         StopSignal.Registration registration = stop.onStop(download::stop);
         var unused = download.outcome().thenAccept(outcome -> {
             registration.close();
@@ -257,21 +285,25 @@ final class StagingAttempt {
                 fail(failed.error());
             } else {
                 node.counts().transferred(download.progress());
-                end(listener::onStopped);
+                endStopped();
             }
         });
     }
 
-    private Manifest readManifest(PartitionSource source) throws SourceException, StoppedException {
+    private Manifest readManifest(PartitionSource source, StoreCalls.Work calls)
+            throws SourceException, StoppedException {
         long waitedMs = 0;
         for (int attempt = 1; ; attempt++) {
             stop.throwIfStopped();
             try {
-                Manifest manifest = source.readManifest(order.manifestDigest()).digested();
-                if (node.publicKey().isPresent()) {
-                    requireSigned(source, node.publicKey().get());
-                }
-                return manifest;
+                return calls.call(() -> {
+                    Manifest manifest =
+                            source.readManifest(order.manifestDigest()).digested();
+                    if (node.publicKey().isPresent()) {
+                        requireSigned(source, node.publicKey().get());
+                    }
+                    return manifest;
+                });
             } catch (SourceException e) {
                 if (e.remedy() != Remedy.RETRY
                         || Patience.isSpent(source.store(), attempt, MANIFEST_ATTEMPTS_MAX, waitedMs)) {
@@ -318,7 +350,7 @@ final class StagingAttempt {
         try {
             job.run();
         } catch (StoppedException e) {
-            end(listener::onStopped);
+            endStopped();
         } catch (SourceException e) {
             fail(e);
         } catch (IOException e) {

@@ -6,7 +6,7 @@ import dev.sluice.common.config.Options;
 /** The options of the transfer throttle of a replica server; all can be changed at run time. */
 public final class ThrottleOptions {
     /** The node's maximum transfer rate. */
-    public static final Option<Long> BYTES_PER_SECOND_MAX = Options.longInteger(
+    public static final Option<Long> BYTES_PER_SECOND_MAX = Options.plainBytes(
                     "replication", "bulk_load_bytes_per_second_max")
             .defaultValue(0L)
             .range(0L, Long.MAX_VALUE)

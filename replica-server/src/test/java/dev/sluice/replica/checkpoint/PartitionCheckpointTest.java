@@ -359,7 +359,7 @@ final class PartitionCheckpointTest {
 
     @Test
     void anAttemptThatWaitsBehindHungUploadsOfItsAppFails() {
-        slots.acquire(1, "1.1", 0, () -> {});
+        slots.acquireIn(order(7, 1).getRoot(), 1, "1.1", 0, () -> {});
         save.onOrder(order(7, 1), 0);
         tick();
         time.advance(UploadAttempt.HUNG_MS - 1);

@@ -18,6 +18,7 @@ import dev.sluice.bulkload.transfer.DownloadOptions;
 import dev.sluice.bulkload.transfer.DownloadProgress;
 import dev.sluice.bulkload.transfer.PrefetchedFiles;
 import dev.sluice.bulkload.transfer.Relay;
+import dev.sluice.bulkload.transfer.SlotGate;
 import dev.sluice.bulkload.verify.Md5;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.common.Gpid;
@@ -82,7 +83,7 @@ final class StagingAttemptTest {
         try (BlockStores stores = new BlockStores(List.of(BlockService.of("local", "local_service", "")));
                 NodeLoads node = new NodeLoads(world(files, stores))) {
             StagingAttempt work = work(node, files, manifest);
-            work.startFetch(NOT_PREFETCHED);
+            work.startFetch(NOT_PREFETCHED, SlotGate.OPEN);
             assertThat(onDisk.await(60, TimeUnit.SECONDS)).isTrue();
             work.stop();
             assertThat(work.ended()).isNotDone();
@@ -107,7 +108,7 @@ final class StagingAttemptTest {
         try (BlockStores stores = new BlockStores(List.of(BlockService.of("local", "local_service", "")));
                 NodeLoads node = new NodeLoads(world(files, path -> ledger, stores))) {
             StagingAttempt refused = work(node, files, manifest);
-            refused.startFetch(NOT_PREFETCHED);
+            refused.startFetch(NOT_PREFETCHED, SlotGate.OPEN);
             refused.ended().get(60, TimeUnit.SECONDS);
             assertThat(heard)
                     .containsExactly(
@@ -116,7 +117,7 @@ final class StagingAttemptTest {
 
             ledger.releaseBelow(other);
             StagingAttempt again = work(node, files, manifest);
-            again.startFetch(NOT_PREFETCHED);
+            again.startFetch(NOT_PREFETCHED, SlotGate.OPEN);
             again.ended().get(60, TimeUnit.SECONDS);
             assertThat(heard).hasSize(2).contains("done");
             assertThat(ledger.reservedBytes()).isZero();
@@ -130,7 +131,7 @@ final class StagingAttemptTest {
         Manifest manifest = storeManifest(List.of(storeRow("0.sst"), storeRow("1.sst")));
         try (BlockStores stores = new BlockStores(List.of(BlockService.of("local", "local_service", "")));
                 NodeLoads node = new NodeLoads(world(files, stores))) {
-            end(work(node, files, target, manifest), attempt -> attempt.startFetch(NOT_PREFETCHED));
+            end(work(node, files, target, manifest), attempt -> attempt.startFetch(NOT_PREFETCHED, SlotGate.OPEN));
             Path damaged = target.resolve("7/1.sst");
             byte[] content = Files.readAllBytes(damaged);
             content[10] ^= 1;
@@ -139,7 +140,7 @@ final class StagingAttemptTest {
             assertThat(heard).hasSize(2).last().asString().contains("of the node: 1.sst: changed on the local disk");
 
             Files.delete(source.resolve("0.sst"));
-            end(work(node, files, target, manifest), attempt -> attempt.startFetch(NOT_PREFETCHED));
+            end(work(node, files, target, manifest), attempt -> attempt.startFetch(NOT_PREFETCHED, SlotGate.OPEN));
             end(work(node, files, target, manifest), work -> work.startVerify(staged -> {}));
             assertThat(heard).hasSize(4).endsWith("done", "done");
             assertThat(damaged).hasSameBinaryContentAs(source.resolve("1.sst"));
@@ -163,7 +164,7 @@ final class StagingAttemptTest {
         try (BlockStores stores = new BlockStores(List.of(BlockService.of("local", "local_service", "")));
                 NodeLoads node = new NodeLoads(
                         world(files, stores), DownloadOptions.DEFAULTS, workers, Runnable::run, Runnable::run)) {
-            end(work(node, files, manifest), attempt -> attempt.startFetch(NOT_PREFETCHED));
+            end(work(node, files, manifest), attempt -> attempt.startFetch(NOT_PREFETCHED, SlotGate.OPEN));
             assertThat(heard).containsExactly("failed, of the node: /replica/load/7: unable to create native thread");
         }
     }

@@ -7,7 +7,7 @@ public interface Download {
     /** Requests cancellation. Network and disk work stop within a second, and then {@link #outcome} completes. */
     void stop();
 
-    /** Completes on a downloader thread once all work has ended. Never completes exceptionally. */
+    /** Completes on a downloader thread once nothing writes local files, even if a store call hangs. Never completes exceptionally. */
     CompletableFuture<DownloadOutcome> outcome();
 
     DownloadProgress progress();

@@ -8,6 +8,7 @@ import dev.sluice.bulkload.store.LocalPaths;
 import dev.sluice.bulkload.store.PartitionSource;
 import dev.sluice.bulkload.work.KeyedThreadPool;
 import dev.sluice.bulkload.work.LoadThreads;
+import dev.sluice.bulkload.work.PoolShutdown;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.file.DiskFullException;
 import dev.sluice.common.file.DiskSpaceReservations;
@@ -59,6 +60,7 @@ public final class Downloader implements AutoCloseable {
     private final Runnable closeOwn;
 
     final BufferPool buffers;
+    private final StoreCalls storeCalls;
 
     /** Creates a downloader with its own threads. {@code disks} maps a path to the ledger of its disk. */
     public Downloader(
@@ -79,7 +81,7 @@ public final class Downloader implements AutoCloseable {
             ExecutorService workers,
             KeyedThreadPool readers) {
         this(files, disks, throttle, clock, options, workers, readers::of, () -> {
-            workers.shutdownNow();
+            PoolShutdown.withoutWaiting(workers);
             readers.close();
         });
     }
@@ -120,6 +122,17 @@ public final class Downloader implements AutoCloseable {
         this.workers = workers;
         this.readers = readers;
         this.closeOwn = closeOwn;
+        this.storeCalls = new StoreCalls(clock, workers);
+    }
+
+    public StoreCalls storeCalls() {
+        return storeCalls;
+    }
+
+    /** Each download's part of the bandwidth limit, in bytes per second; 0 if there is no limit. */
+    long bandwidthShare() {
+        long limit = throttle.bytesPerSecondMax();
+        return limit == 0 ? 0 : Math.max(1, limit / Math.max(1, running.size()));
     }
 
     private static ExecutorService workers() {
@@ -152,7 +165,14 @@ public final class Downloader implements AutoCloseable {
             Manifest manifest,
             StagingDirectory directory,
             Consumer<DownloadProgress> listener) {
-        return start(source, manifest, Relay.NONE, new StagedCopy(files, manifest, directory), false, listener);
+        return start(
+                source,
+                manifest,
+                Relay.NONE,
+                new StagedCopy(files, manifest, directory),
+                false,
+                SlotGate.OPEN,
+                listener);
     }
 
     /**
@@ -167,8 +187,10 @@ public final class Downloader implements AutoCloseable {
             Relay relay,
             StagedCopy copy,
             boolean isMd5Later,
+            SlotGate slot,
             Consumer<DownloadProgress> listener) {
-        PartitionDownload download = new PartitionDownload(this, source, manifest, relay, copy, isMd5Later, listener);
+        PartitionDownload download =
+                new PartitionDownload(this, source, manifest, relay, copy, isMd5Later, slot, listener);
         running.add(download);
         try {
             workers.execute(download::run);

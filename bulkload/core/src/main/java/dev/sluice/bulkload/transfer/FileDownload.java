@@ -19,6 +19,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HexFormat;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -35,6 +36,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The download of one file. Pieces are read in parallel from the store, or sequentially from the previous member of the relay chain. They
  * are written and hashed in order, so the partial file has no holes: after a restart it is hashed again and the download resumes.
+ *
+ * <p>Whatever may wait for the store goes through {@link StoreCalls}, so that a stop does not wait for it.
  */
 final class FileDownload {
     private static final Logger LOG = LoggerFactory.getLogger(FileDownload.class);
@@ -65,6 +68,8 @@ final class FileDownload {
     private final SstFile file;
     private final DiskSpaceReservations.Claim claim;
     private final StopSignal stop;
+    private final StoreCalls.Work calls;
+    private final SlotGate slot;
     private final ProgressMeter meter;
     /** False if the manifest's CRC32C suffices on this replica, or if the manifest has no MD5. */
     private final boolean hasToMatchMd5;
@@ -84,6 +89,8 @@ final class FileDownload {
             SstFile file,
             DiskSpaceReservations.Claim claim,
             StopSignal stop,
+            StoreCalls.Work calls,
+            SlotGate slot,
             ProgressMeter meter,
             boolean isMd5Later) {
         this.downloader = downloader;
@@ -94,6 +101,8 @@ final class FileDownload {
         this.file = file;
         this.claim = claim;
         this.stop = stop;
+        this.calls = calls;
+        this.slot = slot;
         this.meter = meter;
         this.hasToMatchMd5 = file.hasMd5() && !(isMd5Later && file.facts().isPresent());
         this.part = directory.part(file.name());
@@ -119,14 +128,18 @@ final class FileDownload {
         String reason = "the file does not match the manifest";
         boolean right = false;
         try {
-            Optional<Path> local = source.store().localFile(source.filePath(file));
+            Optional<Path> local = calls.call(() -> source.store().localFile(source.filePath(file)));
             if (local.isEmpty()) {
                 return false;
             }
-            if (downloader.files.linkCount(local.get()) > 1) {
+            if (calls.call(() -> downloader.files.linkCount(local.get())) > 1) {
                 reason = "the file already has another hard link";
             } else {
-                downloader.files.link(local.get(), link);
+                // A link that appears late replaces no file, and is deleted with the directory.
+                calls.call(() -> {
+                    downloader.files.link(local.get(), link);
+                    return link;
+                });
                 if (downloader.files.linkCount(link) > 1) {
                     meter.onStarted(file, 0);
                     right = verifyLinked(link);
@@ -161,6 +174,7 @@ final class FileDownload {
     private boolean hashLinked(FileSystem.File linked) throws StoppedException, IOException {
         resetHashes();
         hash(linked, file.size(), bytes -> {
+            slot.pass(stop);
             downloader.throttle.acquire(bytes, stop, meter::reportIfDue);
             meter.onFetched(file, bytes);
         });
@@ -253,6 +267,7 @@ final class FileDownload {
     /** Hashes the next bytes, and writes them. */
     private void write(FileSystem.File target, ByteBuffer content, long position, boolean withMd5)
             throws IOException, StoppedException {
+        slot.pass(stop);
         int bytes = content.remaining();
         try (Turns.Turn turn = downloader.throttle.takeTurn(stop)) {
             int step = downloader.throttle.limitsProcessors() ? STEP_BYTES_BESIDE_READS : bytes;
@@ -366,15 +381,16 @@ final class FileDownload {
      */
     private long copyLocal(long from, FileSystem.File target) throws StoppedException, IOException {
         long written = from;
-        try (FileSystem.File opened = openLocal()) {
-            if (opened == null) {
+        try (LocalFile local = new LocalFile()) {
+            if (!calls.call(local::open)) {
                 return written;
             }
             ByteBuffer buffer = ByteBuffer.allocateDirect((int) Math.min(LOCAL_BUFFER_BYTES, file.size()));
             while (written < file.size()) {
                 int wanted = (int) Math.min(Math.min(LOCAL_BUFFER_BYTES, pieceBytes()), file.size() - written);
                 downloader.throttle.acquire(wanted, stop, meter::reportIfDue);
-                if (!tryRead(opened, buffer.clear().limit(wanted), written)) {
+                long position = written;
+                if (!calls.call(() -> local.tryRead(buffer.clear().limit(wanted), position))) {
                     return written;
                 }
                 buffer.flip();
@@ -386,26 +402,42 @@ final class FileDownload {
         return written;
     }
 
-    private FileSystem.@Nullable File openLocal() {
-        try {
-            Optional<Path> local = source.store().localFile(source.filePath(file));
-            return local.isPresent() ? downloader.files.openForRead(local.get()) : null;
-        } catch (IOException e) {
-            LOG.debug("{}: cannot open the file directly, falling back to range reads", source.filePath(file), e);
-            return null;
-        }
-    }
+    /** The store's file, if it is on a local file system. It is closed also if it was opened after a stop. */
+    private final class LocalFile implements AutoCloseable {
+        private FileSystem.@Nullable File opened;
 
-    private boolean tryRead(FileSystem.File from, ByteBuffer buffer, long position) {
-        try {
-            return from.read(buffer, position) == buffer.limit();
-        } catch (IOException e) {
-            LOG.info(
-                    "{}: direct read failed at offset {}, falling back to range reads: {}",
-                    source.filePath(file),
-                    position,
-                    e.getMessage());
-            return false;
+        boolean open() {
+            try {
+                Optional<Path> local = source.store().localFile(source.filePath(file));
+                opened = local.isPresent() ? downloader.files.openForRead(local.get()) : null;
+            } catch (IOException e) {
+                LOG.debug("{}: cannot open the file directly, falling back to range reads", source.filePath(file), e);
+            }
+            return opened != null;
+        }
+
+        boolean tryRead(ByteBuffer buffer, long position) {
+            try {
+                return Objects.requireNonNull(opened).read(buffer, position) == buffer.limit();
+            } catch (IOException e) {
+                LOG.info(
+                        "{}: direct read failed at offset {}, falling back to range reads: {}",
+                        source.filePath(file),
+                        position,
+                        e.getMessage());
+                return false;
+            }
+        }
+
+        @Override
+        public void close() throws IOException, StoppedException {
+            FileSystem.File toClose = opened;
+            if (toClose != null) {
+                calls.call(() -> {
+                    toClose.close();
+                    return toClose;
+                });
+            }
         }
     }
 
@@ -423,7 +455,7 @@ final class FileDownload {
                     begun += length;
                 }
                 awaitReader(window.getFirst());
-                Piece piece = join(window.removeFirst().piece);
+                Piece piece = calls.await(() -> join(window.removeFirst().piece));
                 try {
                     write(target, ByteBuffer.wrap(piece.buffer, 0, piece.length), written, hasToMatchMd5);
                     written += piece.length;
@@ -434,10 +466,11 @@ final class FileDownload {
         } finally {
             pieceStop.stop();
             // No read of this file may still be running when the method returns. Queued reads will see the stop.
-            window.stream()
-                    .filter(read -> read.started.getCount() == 0)
-                    .forEach(read ->
-                            read.piece.handle((ignored, alsoIgnored) -> true).join());
+            for (PieceRead read : window) {
+                if (read.started.getCount() == 0) {
+                    calls.await(read.piece.handle((ignored, alsoIgnored) -> true)::join);
+                }
+            }
         }
     }
 
@@ -509,12 +542,14 @@ final class FileDownload {
         while (true) {
             pieceStop.throwIfStopped();
             BlockStoreException failure;
-            try (InputStream in = source.open(file, offset + done, length - done);
+            int from = done;
+            try (InputStream in = calls.observe(() -> source.open(file, offset + from, length - from));
                     StopSignal.Registration ignored = pieceStop.onStop(() -> closeInBackground(in))) {
                 while (done < length) {
                     int wanted = Math.min(READ_BYTES, length - done);
                     downloader.throttle.acquire(wanted, pieceStop, meter::reportIfDue);
-                    int read = in.readNBytes(buffer, done, wanted);
+                    int at = done;
+                    int read = calls.observe(() -> in.readNBytes(buffer, at, wanted));
                     done += read;
                     meter.onFetched(file, read);
                     if (read < wanted) {
@@ -541,7 +576,7 @@ final class FileDownload {
         int failures = 0;
         while (true) {
             try {
-                return source.store().size(source.filePath(file));
+                return calls.call(() -> source.store().size(source.filePath(file)));
             } catch (BlockStoreException e) {
                 failures++;
                 try {

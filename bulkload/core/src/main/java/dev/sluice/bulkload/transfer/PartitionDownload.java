@@ -33,6 +33,8 @@ final class PartitionDownload implements Download {
     private final ConcurrentLinkedQueue<SstFile> missing = new ConcurrentLinkedQueue<>();
     private final ProgressMeter meter;
     private final boolean isMd5Later;
+    private final SlotGate slot;
+    private final StoreCalls.Work calls;
     private final CompletableFuture<DownloadOutcome> outcome = new CompletableFuture<>();
 
     PartitionDownload(
@@ -42,6 +44,7 @@ final class PartitionDownload implements Download {
             Relay relay,
             StagedCopy copy,
             boolean isMd5Later,
+            SlotGate slot,
             Consumer<DownloadProgress> listener) {
         this.downloader = downloader;
         this.source = source;
@@ -50,7 +53,14 @@ final class PartitionDownload implements Download {
         this.copy = copy;
         this.directory = copy.directory();
         this.isMd5Later = isMd5Later;
-        this.meter = new ProgressMeter(manifest, downloader.clock, downloader.options.progressIntervalMs(), listener);
+        this.meter = new ProgressMeter(
+                manifest,
+                downloader.clock,
+                downloader.options.progressIntervalMs(),
+                downloader::bandwidthShare,
+                listener);
+        this.slot = slot;
+        this.calls = downloader.storeCalls().begin(source.partitionPath(), stop, this::end);
     }
 
     @Override
@@ -76,15 +86,17 @@ final class PartitionDownload implements Download {
             List<CompletableFuture<Void>> others = new ArrayList<>();
             int workers = Math.min(downloader.options.filesPerReplica(), missing.size());
             for (int i = 1; i < workers; i++) {
-                others.add(CompletableFuture.runAsync(() -> fetchUntilNoneIsMissing(claim), downloader.workers));
+                others.add(addWorker(claim));
             }
             fetchUntilNoneIsMissing(claim);
-            others.forEach(CompletableFuture::join);
+            for (CompletableFuture<Void> other : others) {
+                calls.await(other::join);
+            }
             if (meter.isComplete()) {
                 claim.release();
             }
         } catch (StoppedException e) {
-            LOG.debug("{}: stopped before the first file", source.partitionPath());
+            LOG.debug("{}: the download was stopped", source.partitionPath());
         } catch (SourceException e) {
             fail(e);
         } catch (IOException e) {
@@ -96,6 +108,23 @@ final class PartitionDownload implements Download {
             fail(SourceException.ofNode(directory.path().toString(), e));
             LOG.error("{}: download failed", source.partitionPath(), e);
         } finally {
+            end();
+        }
+    }
+
+    private CompletableFuture<Void> addWorker(DiskSpaceReservations.Claim claim) {
+        calls.onThreadAdded();
+        return CompletableFuture.runAsync(
+                () -> {
+                    fetchUntilNoneIsMissing(claim);
+                    calls.onThreadEnded();
+                },
+                downloader.workers);
+    }
+
+    /** An abandoned download gets here a second time if its store answers. */
+    private void end() {
+        if (!outcome.isDone()) {
             meter.report();
             downloader.onEnded(this);
             outcome.complete(result());
@@ -136,7 +165,8 @@ final class PartitionDownload implements Download {
         SstFile file;
         while (!stop.isStopped() && (file = missing.poll()) != null) {
             try {
-                new FileDownload(downloader, source, relay, copy, file, claim, stop, meter, isMd5Later).fetch();
+                new FileDownload(downloader, source, relay, copy, file, claim, stop, calls, slot, meter, isMd5Later)
+                        .fetch();
                 meter.onVerified(file);
             } catch (StoppedException e) {
                 return;

@@ -8,14 +8,20 @@ import java.util.Deque;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
 /** Counts the bytes of one download. */
 final class ProgressMeter {
     private static final long RATE_SAMPLE_MS = 200;
     private static final int RATE_SAMPLES_MAX = 10;
+    private static final long RATE_WINDOW_MS = 5_000;
+
+    /** Bytes arrive in reads of 64 KiB, so a lower rate cannot be measured within the window. */
+    private static final long MEASURABLE_RATE_MIN = 64 * 1024;
 
     private final Clock clock;
     private final long intervalMs;
+    private final LongSupplier bandwidthShare;
     private final Consumer<DownloadProgress> listener;
     private final long bytesTotal;
     private final int filesTotal;
@@ -28,9 +34,15 @@ final class ProgressMeter {
     private long bytesDoneHighest;
     private long reportedAtMs;
 
-    ProgressMeter(Manifest manifest, Clock clock, long intervalMs, Consumer<DownloadProgress> listener) {
+    ProgressMeter(
+            Manifest manifest,
+            Clock clock,
+            long intervalMs,
+            LongSupplier bandwidthShare,
+            Consumer<DownloadProgress> listener) {
         this.clock = clock;
         this.intervalMs = intervalMs;
+        this.bandwidthShare = bandwidthShare;
         this.listener = listener;
         this.bytesTotal = manifest.totalBytes();
         this.filesTotal = manifest.files().size();
@@ -114,6 +126,13 @@ final class ProgressMeter {
     }
 
     private long bytesPerSecond() {
+        long share = bandwidthShare.getAsLong();
+        if (share > 0 && share < MEASURABLE_RATE_MIN) {
+            return share;
+        }
+        while (samples.size() > 1 && clock.nowMs() - samples.getFirst().atMs > RATE_WINDOW_MS) {
+            samples.removeFirst();
+        }
         Sample oldest = samples.getFirst();
         long elapsedMs = clock.nowMs() - oldest.atMs;
         return elapsedMs <= 0 ? 0 : (bytesFetched + bytesRelayed - oldest.bytes) * 1000 / elapsedMs;

@@ -1,12 +1,16 @@
 package dev.sluice.bulkload.transfer;
 
+import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.time.Clock;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -16,7 +20,8 @@ import java.util.stream.Stream;
  * gets a turn once it has been overtaken for {@link #OVERTAKEN_MS_MAX}.
  *
  * <p>A holder that makes no progress, because its store hangs or keeps failing, is <em>stalled</em>. Its slot is lent to other apps, so one
- * app never blocks another. No app holds more than the limit.
+ * app never blocks another. If it resumes while all slots are in use, it returns to the head of the queue. No app holds more than the limit
+ * in one directory.
  *
  * <p>Thread-safe. Callbacks run outside any lock, in the thread that freed a slot. They must return quickly, and usually only submit a task
  * to an event loop.
@@ -40,9 +45,11 @@ public final class TransferSlots {
     private static final long THROTTLE_BACKLOG_BYTES = 4L << 20;
 
     private static final long REVIEW_MS = 250;
+    private static final long RESUME_POLL_MS = 50;
 
     private final Clock clock;
     private final TransferThrottle throttle;
+    private final Sleeper sleeper;
     private final Set<Ticket> held = new LinkedHashSet<>();
     /** In arrival order, after those that have yielded. */
     private final List<Ticket> waiting = new ArrayList<>();
@@ -53,8 +60,18 @@ public final class TransferSlots {
 
     private long reviewedAtMs;
 
+    /** Blocks a thread that waits for its slot. */
+    public interface Sleeper {
+        void sleep(StopSignal stop, long ms) throws StoppedException;
+    }
+
     /** Creates the given number of slots. A limit of 0 blocks all transfers until it is raised. */
     public TransferSlots(int limit, TransferThrottle throttle, Clock clock) {
+        this(limit, throttle, clock, StopSignal::sleep);
+    }
+
+    public TransferSlots(int limit, TransferThrottle throttle, Clock clock, Sleeper sleeper) {
+        this.sleeper = sleeper;
         this.clock = clock;
         this.throttle = throttle;
         this.reviewedAtMs = clock.nowMs();
@@ -79,7 +96,15 @@ public final class TransferSlots {
      */
     public Ticket acquire(
             int appId, String holder, int priority, boolean hasYielded, Runnable onGranted, Runnable onYield) {
-        Ticket ticket = new Ticket(appId, holder, priority, onGranted, onYield);
+        return enqueue(new Ticket(appId, "", holder, priority, onGranted, onYield), hasYielded);
+    }
+
+    /** Requests a slot for work that cannot be abandoned. Holders that hang in one directory do not keep their app from using another. */
+    public Ticket acquireIn(String directory, int appId, String holder, int priority, Runnable onGranted) {
+        return enqueue(new Ticket(appId, directory, holder, priority, onGranted, () -> {}), false);
+    }
+
+    private Ticket enqueue(Ticket ticket, boolean hasYielded) {
         synchronized (this) {
             waiting.add(hasYielded ? 0 : waiting.size(), ticket);
         }
@@ -116,16 +141,24 @@ public final class TransferSlots {
                 .count();
     }
 
-    /** True if the app holds all the slots that it may, and none of its holders has made progress for that long. */
-    public synchronized boolean isBlocked(int appId, long forMs) {
-        long beforeMs = clock.nowMs() - forMs;
+    /** True if all the slots that the waiter could get have holders that have made no progress for that long. */
+    public synchronized boolean isBlocked(Ticket waiter, long forMs) {
+        Predicate<Ticket> isHung = ticket -> ticket.idleMs() >= forMs;
         return limit > 0
-                && heldBy(appId).count() >= limit
-                && heldBy(appId).allMatch(ticket -> ticket.progressAtMs <= beforeMs);
+                && (heldLike(waiter).filter(isHung).count() >= limit
+                        || held.stream().filter(isHung).count() >= limit + LENT_MAX);
     }
 
-    private Stream<Ticket> heldBy(int appId) {
-        return held.stream().filter(ticket -> ticket.appId == appId);
+    /** How long the stalled holders have made no progress, by directory. */
+    public synchronized Map<String, Long> stalledMsByDirectory() {
+        Map<String, Long> stalled = new TreeMap<>();
+        findStalled().forEach(ticket -> stalled.merge(ticket.directory, ticket.idleMs(), Math::max));
+        return stalled;
+    }
+
+    private Stream<Ticket> heldLike(Ticket waiter) {
+        return held.stream()
+                .filter(ticket -> ticket.appId == waiter.appId && ticket.directory.equals(waiter.directory));
     }
 
     /** Lends out the slots of holders that have stalled, and ends turns. Waiters call this periodically. */
@@ -142,7 +175,10 @@ public final class TransferSlots {
     /** Stops counting the slots of holders that cannot release them, because their disk hangs. */
     public void reclaim(Predicate<String> isHung) {
         synchronized (this) {
-            held.removeIf(ticket -> isHung.test(ticket.holder));
+            List<Ticket> hung =
+                    held.stream().filter(ticket -> isHung.test(ticket.holder)).toList();
+            hung.forEach(ticket -> ticket.isLent = true);
+            hung.forEach(held::remove);
         }
         grant();
     }
@@ -150,7 +186,9 @@ public final class TransferSlots {
     private List<Ticket> findStalled() {
         long rate = throttle.bytesPerSecondMax();
         long beforeMs = clock.nowMs() - STALL_MS - (rate == 0 ? 0 : THROTTLE_BACKLOG_BYTES * 1000 / rate);
-        return held.stream().filter(ticket -> ticket.progressAtMs <= beforeMs).toList();
+        return held.stream()
+                .filter(ticket -> ticket.isLent || ticket.progressAtMs <= beforeMs)
+                .toList();
     }
 
     /** The names of the waiters, in grant order. */
@@ -172,12 +210,15 @@ public final class TransferSlots {
         List<Runnable> callbacks = new ArrayList<>();
         synchronized (this) {
             List<Ticket> stalled = findStalled();
+            stalled.forEach(ticket -> ticket.isLent = true);
             int heldMax = limit == 0 ? 0 : limit + Math.min(stalled.size(), LENT_MAX);
             if (held.size() < heldMax) {
                 for (Ticket ticket : order()) {
                     if (held.size() < heldMax && isBelowLimit(ticket)) {
+                        if (ticket.state == State.WAITING) {
+                            callbacks.add(ticket.onGranted);
+                        }
                         admit(ticket);
-                        callbacks.add(ticket.onGranted);
                     }
                 }
             }
@@ -190,8 +231,27 @@ public final class TransferSlots {
         callbacks.forEach(Runnable::run);
     }
 
+    /** A stalled holder has made progress. It keeps its slot only if the others leave one. */
+    private void resume(Ticket ticket) {
+        synchronized (this) {
+            if (!ticket.isLent || ticket.state != State.GRANTED) {
+                return;
+            }
+            ticket.isLent = false;
+            held.remove(ticket);
+            // A limit of 0 lets a running transfer finish.
+            if (held.stream().filter(other -> !other.isLent).count() < Math.max(1, limit)) {
+                held.add(ticket);
+            } else {
+                ticket.state = State.RESUMING;
+                waiting.add(0, ticket);
+            }
+        }
+        grant();
+    }
+
     private boolean isBelowLimit(Ticket waiter) {
-        return heldBy(waiter.appId).count() < limit;
+        return heldLike(waiter).count() < limit;
     }
 
     private Optional<Ticket> findFirstWaiter() {
@@ -206,7 +266,7 @@ public final class TransferSlots {
         ticket.yieldsFromMs = isTurn ? nowMs + TURN_MS : nowMs;
         turnAtMs = isFirst ? NEVER : Math.min(turnAtMs, nowMs + OVERTAKEN_MS_MAX);
         ticket.state = State.GRANTED;
-        ticket.onProgress();
+        ticket.progressAtMs = nowMs;
         waiting.remove(ticket);
         held.add(ticket);
     }
@@ -250,22 +310,29 @@ public final class TransferSlots {
     private enum State {
         WAITING,
         GRANTED,
+        /** The work has begun, and waits to get its lent slot back. */
+        RESUMING,
         RELEASED
     }
 
     /** A request that first waits in the queue and then holds a slot. */
-    public final class Ticket implements AutoCloseable {
+    public final class Ticket implements AutoCloseable, SlotGate {
         private final int appId;
+        private final String directory;
         private final String holder;
         private final int priority;
         private final Runnable onGranted;
         private final Runnable onYield;
         private boolean mustYield;
         private long yieldsFromMs;
-        private State state = State.WAITING;
+        private volatile State state = State.WAITING;
+        /** Another app may have been given this holder's slot. */
+        private volatile boolean isLent;
+
         private volatile long progressAtMs;
 
-        private Ticket(int appId, String holder, int priority, Runnable onGranted, Runnable onYield) {
+        private Ticket(int appId, String directory, String holder, int priority, Runnable onGranted, Runnable onYield) {
+            this.directory = directory;
             this.onYield = onYield;
             this.appId = appId;
             this.holder = holder;
@@ -280,12 +347,34 @@ public final class TransferSlots {
         /** Records that the holder has transferred bytes. */
         public void onProgress() {
             progressAtMs = clock.nowMs();
+            if (isLent) {
+                resume(this);
+            }
+        }
+
+        @Override
+        public void pass(StopSignal stop) throws StoppedException {
+            onProgress();
+            while (isResuming()) {
+                sleeper.sleep(stop, RESUME_POLL_MS);
+                review();
+            }
+        }
+
+        /** True while the holder waits to get its lent slot back. */
+        public boolean isResuming() {
+            return state == State.RESUMING;
+        }
+
+        /** How long the holder has had its slot without making progress. */
+        public long idleMs() {
+            return state == State.GRANTED ? clock.nowMs() - progressAtMs : 0;
         }
 
         /** True from the grant until the release. */
         public boolean isGranted() {
             synchronized (TransferSlots.this) {
-                return state == State.GRANTED;
+                return state == State.GRANTED || state == State.RESUMING;
             }
         }
 
@@ -299,11 +388,8 @@ public final class TransferSlots {
         /** Releases the slot or leaves the queue. Idempotent. */
         public void release() {
             synchronized (TransferSlots.this) {
-                if (state == State.GRANTED) {
-                    held.remove(this);
-                } else if (state == State.WAITING) {
-                    waiting.remove(this);
-                }
+                held.remove(this);
+                waiting.remove(this);
                 state = State.RELEASED;
             }
             grant();

@@ -120,6 +120,6 @@ public final class KeyedThreadPool implements AutoCloseable {
     /** Interrupts the running tasks and drops the waiting ones. */
     @Override
     public synchronized void close() {
-        threads.shutdownNow();
+        PoolShutdown.withoutWaiting(threads);
     }
 }

@@ -8,6 +8,7 @@ import dev.sluice.bulkload.fileset.Remedy;
 import dev.sluice.bulkload.fileset.SstFacts;
 import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.fileset.SstFileName;
+import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.store.LocalBlockStore;
 import dev.sluice.bulkload.store.PartitionSource;
 import dev.sluice.bulkload.store.PatientStore;
@@ -20,6 +21,7 @@ import dev.sluice.common.ErrorCode;
 import dev.sluice.common.file.DiskSpaceReservations;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.time.SystemClock;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
@@ -31,6 +33,9 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.zip.CRC32C;
@@ -39,6 +44,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class DownloaderTest {
     private static final int WINDOW_BYTES = 64 * 1024;
@@ -397,6 +403,50 @@ class DownloaderTest {
         assertThat(store.bytesRead("p/1.sst")).isZero();
     }
 
+    /** B.6. Like a call on a stale mount, the hung one ignores interrupts. */
+    @ParameterizedTest
+    @ValueSource(strings = {"localFile", "size", "open"})
+    void aStopDoesNotWaitForTheStoreAndALateAnswerWritesNothing(String hungCall) throws Exception {
+        storeFile("1.sst", FILE_BYTES);
+        storeFile("2.sst", FILE_BYTES);
+        Semaphore answers = new Semaphore(0);
+        BlockStore hanging = (BlockStore) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {BlockStore.class}, (proxy, method, arguments) -> {
+                    if (method.getName().equals(hungCall)) {
+                        answers.acquireUninterruptibly();
+                    }
+                    return method.invoke(store, arguments);
+                });
+        ExecutorService threads = Executors.newCachedThreadPool();
+        downloader.close();
+        downloader = new Downloader(
+                files, path -> ledger, throttle, new SystemClock(), DownloadOptions.DEFAULTS, threads, threads);
+        try {
+            Download download =
+                    downloader.start(new PartitionSource(hanging, "p"), manifest(), directory(), heard::add);
+            await().until(() -> answers.getQueueLength() == 2);
+            download.stop();
+            assertThat(download.outcome().get(60, TimeUnit.SECONDS)).isInstanceOf(DownloadOutcome.Stopped.class);
+            directory().delete();
+            directory().prepare(manifest());
+        } finally {
+            answers.release(100);
+            threads.shutdown();
+        }
+        assertThat(threads.awaitTermination(60, TimeUnit.SECONDS)).isTrue();
+        assertThat(files.list(directory().path())).noneMatch(name -> name.contains(".sst"));
+        assertThat(store.bytesRead("p/1.sst")).isZero();
+    }
+
+    @Test
+    void theRateFollowsALimitThatIsTooLowToMeasure() throws Exception {
+        storeFile("1.sst", FILE_BYTES);
+        throttle.setBytesPerSecondMax(50);
+        Download download = start();
+        await().until(() -> download.progress().bytesDone() > 0);
+        assertThat(download.progress().bytesPerSecond()).isEqualTo(50);
+    }
+
     /** B.6: pause. */
     @Test
     void aThrottledDownloadStopsAndResumesLater() throws Exception {
@@ -500,7 +550,14 @@ class DownloaderTest {
             directory().delete();
             StagedCopy copy = new StagedCopy(files, manifest(), directory());
             downloader
-                    .start(new PartitionSource(store, "p"), manifest(), Relay.NONE, copy, isMd5Later, heard::add)
+                    .start(
+                            new PartitionSource(store, "p"),
+                            manifest(),
+                            Relay.NONE,
+                            copy,
+                            isMd5Later,
+                            SlotGate.OPEN,
+                            heard::add)
                     .outcome()
                     .get(60, TimeUnit.SECONDS);
             assertThat(copy.isMd5Verified(file)).isEqualTo(!isMd5Later);
@@ -510,7 +567,14 @@ class DownloaderTest {
     private DownloadOutcome run(boolean isMd5Later) throws Exception {
         StagedCopy copy = new StagedCopy(files, manifest(), directory());
         return downloader
-                .start(new PartitionSource(store, "p"), manifest(), Relay.NONE, copy, isMd5Later, heard::add)
+                .start(
+                        new PartitionSource(store, "p"),
+                        manifest(),
+                        Relay.NONE,
+                        copy,
+                        isMd5Later,
+                        SlotGate.OPEN,
+                        heard::add)
                 .outcome()
                 .get(60, TimeUnit.SECONDS);
     }

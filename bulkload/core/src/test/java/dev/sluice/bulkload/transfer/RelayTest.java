@@ -227,6 +227,7 @@ class RelayTest {
                     new GroupRelay(() -> place, this::ask, relayClock, PATIENCE_MS, () -> {}),
                     mine,
                     false,
+                    SlotGate.OPEN,
                     progress -> {});
         }
 

@@ -235,12 +235,12 @@ class TransferSlotsTest {
         acquireFor(slots, 2, 3);
         pass(slots, TransferSlots.STALL_MS);
         assertThat(granted).containsExactly("1.0", "2.0", "2.1");
-        assertThat(slots.isBlocked(2, TransferSlots.STALL_MS)).isFalse();
+        assertThat(slots.isBlocked(ticket("2.2"), TransferSlots.STALL_MS)).isFalse();
 
         pass(slots, TransferSlots.STALL_MS);
         assertThat(granted).containsExactly("1.0", "2.0", "2.1");
-        assertThat(slots.isBlocked(2, TransferSlots.STALL_MS)).isTrue();
-        assertThat(slots.isBlocked(1, TransferSlots.STALL_MS)).isFalse();
+        assertThat(slots.isBlocked(ticket("2.2"), TransferSlots.STALL_MS)).isTrue();
+        assertThat(slots.isBlocked(ticket("1.0"), TransferSlots.STALL_MS)).isFalse();
     }
 
     @Test
@@ -264,6 +264,73 @@ class TransferSlotsTest {
 
         assertThat(slots.inUse()).isEqualTo(2 + TransferSlots.LENT_MAX);
         assertThat(granted).noneMatch(holder -> holder.endsWith(".2"));
+    }
+
+    /** B.4. */
+    @Test
+    void holdersThatResumeTakeTurnsAheadOfOtherWaiters() {
+        TransferSlots slots = slots(1);
+        for (int app = 1; app <= 5; app++) {
+            acquireFor(slots, app, 1);
+        }
+        for (int stall = 0; stall < 3; stall++) {
+            pass(slots, TransferSlots.STALL_MS);
+        }
+        List<String> resumed = new ArrayList<>(List.of("1.0", "2.0", "3.0", "4.0"));
+        while (!resumed.isEmpty()) {
+            resumed.forEach(holder -> ticket(holder).onProgress());
+            List<String> moving = resumed.stream()
+                    .filter(holder -> !ticket(holder).isResuming())
+                    .toList();
+            assertThat(moving).hasSize(1);
+            assertThat(granted).containsExactly("1.0", "2.0", "3.0", "4.0");
+            release(moving.get(0));
+            resumed.removeAll(moving);
+        }
+        assertThat(granted).endsWith("5.0");
+    }
+
+    /** B.4, whatever stalls, resumes, ends or is reclaimed. */
+    @Property(tries = 200)
+    void noMoreThanTheLimitMoveBytes(@ForAll long seed, @ForAll @IntRange(min = 1, max = 3) int limit) {
+        Random random = new Random(seed);
+        TransferSlots slots = slots(limit);
+        List<Ticket> all = new ArrayList<>();
+        Map<Ticket, Long> movedAtMs = new HashMap<>();
+        for (int step = 0; step < 200; step++) {
+            all.add(slots.acquire(random.nextInt(4), "r" + step, 0, () -> {}));
+            pass(slots, random.nextInt(2_000));
+            for (Ticket ticket : List.copyOf(all)) {
+                int action = ticket.isGranted() ? random.nextInt(20) : -1;
+                if (action == 0) {
+                    ticket.release();
+                    all.remove(ticket);
+                    movedAtMs.remove(ticket);
+                } else if (action == 1) {
+                    slots.reclaim(ticket.holder()::equals);
+                    movedAtMs.remove(ticket);
+                } else if (action > 14) {
+                    ticket.onProgress();
+                    if (!ticket.isResuming()) {
+                        movedAtMs.put(ticket, time.nowMs());
+                    }
+                }
+            }
+            movedAtMs.values().removeIf(ms -> time.nowMs() - ms >= TransferSlots.STALL_MS);
+            assertThat(movedAtMs).hasSizeLessThanOrEqualTo(limit);
+        }
+    }
+
+    @Test
+    void anAppThatHangsInOneDirectoryMayUseAnother() {
+        TransferSlots slots = slots(1);
+        for (String directory : List.of("/hung", "/hung", "/healthy")) {
+            slots.acquireIn(directory, 1, "1.0", 0, () -> granted.add(directory));
+        }
+        pass(slots, TransferSlots.STALL_MS);
+
+        assertThat(granted).containsExactly("/hung", "/healthy");
+        assertThat(slots.stalledMsByDirectory()).isEqualTo(Map.of("/hung", TransferSlots.STALL_MS));
     }
 
     @Test

@@ -1,0 +1,160 @@
+package dev.sluice.bulkload.transfer;
+
+import dev.sluice.bulkload.fileset.Remedy;
+import dev.sluice.bulkload.fileset.SourceException;
+import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.common.ErrorCode;
+import dev.sluice.common.time.Clock;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+
+/**
+ * The store calls that a node's downloads are waiting for. A call on a stale mount cannot be interrupted, so a stop does not wait for it:
+ * the thread is <em>abandoned</em>. If the call ever returns, the thread gets a {@link StoppedException} before it can touch a local file.
+ * Thread-safe.
+ */
+public final class StoreCalls {
+    /** Abandoned calls above which no download of the same file set starts. */
+    static final int ABANDONED_PER_SET_MAX = 64;
+
+    /** Abandoned calls above which no download starts. */
+    static final int ABANDONED_MAX = 512;
+
+    private final Clock clock;
+    private final Executor threads;
+    private final Set<Pending> pending = ConcurrentHashMap.newKeySet();
+
+    private record Pending(Thread thread, Work work, long sinceMs) {}
+
+    /** An operation that may block for ever, and that changes nothing which a later download relies on. */
+    public interface Call<T, E extends Exception> {
+        T run() throws E, StoppedException;
+    }
+
+    StoreCalls(Clock clock, Executor threads) {
+        this.clock = clock;
+        this.threads = threads;
+    }
+
+    /**
+     * Begins work that has one thread so far.
+     *
+     * @param onAbandoned runs at most once, when the work is stopped and all its remaining threads wait for the store
+     */
+    public Work begin(String partitionPath, StopSignal stop, Runnable onAbandoned) {
+        return new Work(setOf(partitionPath), stop, onAbandoned);
+    }
+
+    /** The directory of a partition's file set. */
+    public static String setOf(String partitionPath) {
+        return partitionPath.substring(0, Math.max(0, partitionPath.lastIndexOf('/')));
+    }
+
+    /** How long the oldest hung call has waited, by the directory of its file set. */
+    public Map<String, Long> hungMsBySet() {
+        Map<String, Long> hung = new TreeMap<>();
+        hung().forEach(call -> hung.merge(call.work.set, clock.nowMs() - call.sinceMs, Math::max));
+        return hung;
+    }
+
+    private List<Pending> hung() {
+        long beforeMs = clock.nowMs() - TransferSlots.STALL_MS;
+        return pending.stream().filter(call -> call.sinceMs <= beforeMs).toList();
+    }
+
+    /** The store calls of one download, or of the step before it. */
+    public final class Work {
+        private final String set;
+        private final StopSignal stop;
+        private final Runnable onAbandoned;
+        /** Threads that may touch local files. */
+        private int active = 1;
+
+        private int waiting;
+        private boolean isAbandoned;
+
+        private Work(String set, StopSignal stop, Runnable onAbandoned) {
+            this.set = set;
+            this.stop = stop;
+            this.onAbandoned = onAbandoned;
+            stop.onStop(() -> count(0, 0));
+        }
+
+        /** Bounds the abandoned threads: throws if too many of them still hang. */
+        public void requireCapacity() throws SourceException {
+            List<Pending> abandoned =
+                    hung().stream().filter(call -> call.work.stop.isStopped()).toList();
+            long ofSet =
+                    abandoned.stream().filter(call -> call.work.set.equals(set)).count();
+            if (ofSet >= ABANDONED_PER_SET_MAX || abandoned.size() >= ABANDONED_MAX) {
+                throw new SourceException(
+                        set,
+                        abandoned.size() + " reads of earlier downloads still hang in "
+                                + hungMsBySet().keySet().stream().limit(3).toList()
+                                + ": repair the store's mount or connection, or restart this server",
+                        ErrorCode.ERR_TIMEOUT,
+                        Remedy.RETRY);
+            }
+        }
+
+        /** Runs a store call in a thread of this work. After a stop it throws, whatever the call's result. */
+        public <T, E extends Exception> T call(Call<T, E> call) throws E, StoppedException {
+            return await(() -> observe(call));
+        }
+
+        /** Like {@link #call}, for a wait for other threads, which may be in the store. */
+        <T, E extends Exception> T await(Call<T, E> wait) throws E, StoppedException {
+            count(-1, 1);
+            try {
+                return wait.run();
+            } finally {
+                // In this order, a stop either counts this thread as active or is seen by it.
+                count(1, -1);
+                stop.throwIfStopped();
+            }
+        }
+
+        /** Runs a store call in a reader thread, which touches no local file. */
+        <T, E extends Exception> T observe(Call<T, E> call) throws E, StoppedException {
+            Pending entry = new Pending(Thread.currentThread(), this, clock.nowMs());
+            pending.add(entry);
+            try {
+                return call.run();
+            } finally {
+                pending.remove(entry);
+            }
+        }
+
+        /** Called before a further thread starts. */
+        void onThreadAdded() {
+            count(1, 0);
+        }
+
+        void onThreadEnded() {
+            count(-1, 0);
+        }
+
+        private void count(int moreActive, int moreWaiting) {
+            synchronized (this) {
+                active += moreActive;
+                waiting += moreWaiting;
+                if (isAbandoned || active > 0 || waiting == 0 || !stop.isStopped()) {
+                    return;
+                }
+                isAbandoned = true;
+            }
+            try {
+                // The caller may be an event loop, or hold a lock.
+                threads.execute(onAbandoned);
+            } catch (RejectedExecutionException | OutOfMemoryError e) {
+                onAbandoned.run();
+            }
+        }
+    }
+}
