@@ -20,7 +20,11 @@ import dev.sluice.dist.onebox.Readiness;
 import dev.sluice.wire.bulkload.BulkLoadControlType;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.LoadMode;
-import java.lang.reflect.Method;
+import java.io.BufferedReader;
+import java.io.InputStreamReader;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -35,8 +39,9 @@ import java.util.stream.Stream;
 
 /**
  * Leaves the data of a cluster behind, with what its apps have to hold in {@code expected.tsv}: app, hash key, sort key, value.
- * {@code checkpoints.tsv} lists the rows of app checkpoints and kept epochs in the same way. {@code make} runs this source with the
- * classes of any commit, so it calls only what every release has, and reaches later features through commands.
+ * {@code checkpoints.tsv} lists the rows of app checkpoints and kept epochs in the same way, and {@code times.tsv} the time of
+ * each export: app, set, time. {@code make} runs this source with the classes of any commit, so it calls only what every release has, and
+ * reaches later features through commands.
  */
 public final class StoredData {
     /** No other cluster listens there, and the data names these addresses. */
@@ -48,22 +53,33 @@ public final class StoredData {
             List.of(new HostPort(HOST, 34801), new HostPort(HOST, 34802), new HostPort(HOST, 34803));
     /** A fourth replica server, which joins only to be drained. */
     private static final HostPort DRAINING = new HostPort(HOST, 34804);
+    /** From format 10 on, the address of that server until it moves. */
+    private static final HostPort VACATED = new HostPort(HOST, 34805);
 
+    private static final int REDIS_PORT = 34379;
     private static final int PARTITIONS = 2;
-    private static final int PATIENCE_MS = 120_000;
+    private static final int PATIENCE_MS = 600_000;
     private static final int DECADES_SECONDS = 1_500_000_000;
     /** The maximum that app envs allow. The tests set their clock to the time of the data. */
     private static final String YEAR_SECONDS = "31536000";
 
+    private static final Map<String, String> LONG_HISTORY = Map.of(
+            "replica.keep_writes_seconds", YEAR_SECONDS,
+            "replica.bulk_load_generation_kept_seconds", YEAR_SECONDS,
+            "replica.bulk_load_generations_kept", "3");
+
     private final Path directory;
+    private final int format;
     private final List<HostPort> metaServers;
     private final OneboxProcesses processes;
     private final SluiceClient client;
     private final Map<String, Map<String, String>> expected = new TreeMap<>();
     private final Map<String, Map<String, String>> checkpoints = new TreeMap<>();
+    private final List<String> times = new ArrayList<>();
 
-    private StoredData(Path directory, List<HostPort> metaServers, OneboxProcesses processes, SluiceClient client) {
+    private StoredData(Path directory, int format, List<HostPort> metaServers, OneboxProcesses processes, SluiceClient client) {
         this.directory = directory;
+        this.format = format;
         this.metaServers = metaServers;
         this.processes = processes;
         this.client = client;
@@ -76,7 +92,7 @@ public final class StoredData {
         List<HostPort> metaServers = format >= 6 ? META : META.subList(0, 1);
         List<HostPort> replicaServers = new ArrayList<>(REPLICAS);
         if (format >= 7) {
-            replicaServers.add(DRAINING);
+            replicaServers.add(format >= 10 ? VACATED : DRAINING);
         }
         Map<String, String> racks = format >= 7 ? Map.of("replication.rack", "r1,r2,r3,r4") : Map.of();
         OneboxLayout layout = new OneboxLayout(directory.resolve("cluster"), metaServers, replicaServers, racks)
@@ -91,7 +107,7 @@ public final class StoredData {
                 processes.killReplicaServer(REPLICAS.size());
             }
             Readiness.await(client, REPLICAS.size(), PATIENCE_MS);
-            StoredData data = new StoredData(directory, metaServers, processes, client);
+            StoredData data = new StoredData(directory, format, metaServers, processes, client);
             if (format >= 2) {
                 await("format " + format, () -> String.valueOf(format)
                         .equals(client.admin().clusterInfo().get("format")));
@@ -101,6 +117,19 @@ public final class StoredData {
             }
             if (format >= 9) {
                 data.losePartitions();
+            }
+            if (format >= 10) {
+                data.startGateway(layout);
+                data.keepEntityWrites();
+                data.supersedeEntityWrites();
+                data.discardEntityWrites();
+                data.discardPlainWrites();
+                data.hideEntityWrites();
+                data.startHistoryOnDemand();
+                data.returnToCheckpoint();
+                data.loadBehindDeletedEntity();
+                data.guardColumns();
+                data.shell("set_cluster_option max_concurrent_bulk_load_downloading_count 4");
             }
             data.write();
             if (format >= 3) {
@@ -140,13 +169,18 @@ public final class StoredData {
                     data.loadSnapshot();
                     data.limitApps();
                 }
-                data.drain();
+                data.drain(replicaServers.get(REPLICAS.size()));
             }
             if (format >= 3) {
                 data.writeImage(2);
                 data.awaitJournalPurge();
             }
             // What follows is in the journal only, behind the newest image.
+            if (format >= 10) {
+                data.moveDrainingServer(layout);
+                data.shell("set_cluster_option only_move_primary true");
+                Files.write(directory.resolve("times.tsv"), data.times);
+            }
             if (format >= 8) {
                 data.backUpMetaState();
             }
@@ -413,7 +447,7 @@ public final class StoredData {
     }
 
     /** The drain cannot finish, because the server has the only replica of a dropped app. */
-    private void drain() throws Exception {
+    private void drain(HostPort server) throws Exception {
         processes.startReplicaServer(REPLICAS.size());
         Readiness.await(client, REPLICAS.size() + 1, PATIENCE_MS);
         client.admin().createApp("drained", 1, 1, Map.of(), false);
@@ -421,7 +455,7 @@ public final class StoredData {
         put(client.table("drained"), "only", "", "copy", 0);
         expected.remove("drained");
         client.admin().dropApp("drained", DECADES_SECONDS);
-        shell("drain_node " + DRAINING);
+        shell("drain_node " + server);
     }
 
     /** The state is rebuilt from a meta backup and the replicas, and the backup lacks the second load. */
@@ -435,13 +469,11 @@ public final class StoredData {
             processes.killMetaServer(i);
             Files.move(directory.resolve("cluster/meta-" + (i + 1)), directory.resolve("lost-" + i));
         }
-        // Early releases lack this method.
-        Method useLayout = OneboxProcesses.class.getMethod("useLayout", OneboxLayout.class);
-        useLayout.invoke(processes, layout.with(Map.of("meta_server.recover_from_replica_server", "true")));
+        useLayout(layout.with(Map.of("meta_server.recover_from_replica_server", "true")));
         for (int i = 0; i < metaServers.size(); i++) {
             processes.startMetaServer(i);
         }
-        useLayout.invoke(processes, layout);
+        useLayout(layout);
         String servers = String.join(",", REPLICAS.stream().map(HostPort::toString).toList());
         await("the recovery", () -> !shell("recover -s " + servers + " --backup " + backups).isEmpty());
         Readiness.await(client, REPLICAS.size(), PATIENCE_MS);
@@ -624,6 +656,189 @@ public final class StoredData {
                 "bulk_load.max_replace_age_seconds", "3600"));
     }
 
+    private void startGateway(OneboxLayout layout) throws Exception {
+        useLayout(layout.with(Map.of("redis_gateway.allow_writes", "true", "redis_gateway.listen_host", HOST)));
+        OneboxProcesses.class.getMethod("startRedisGateway", int.class).invoke(processes, REDIS_PORT);
+        useLayout(layout);
+    }
+
+    /** Tuesday's export precedes the writes, so its load keeps them. */
+    private void keepEntityWrites() throws Exception {
+        create("kept", LONG_HISTORY);
+        loadExport("kept", "monday");
+        Instant asOf = export("kept", "tuesday");
+        writeEntities("kept");
+        replaceWith("kept", "tuesday", " --as-of " + asOf);
+        expectEntityWrites("kept");
+        writeOtherEntities("kept");
+    }
+
+    /** Tuesday's export follows the writes, but does not contain them. */
+    private void supersedeEntityWrites() throws Exception {
+        create("superseded", LONG_HISTORY);
+        loadExport("superseded", "monday");
+        writeEntities("superseded");
+        loadExport("superseded", "tuesday");
+        writeOtherEntities("superseded");
+    }
+
+    private void discardEntityWrites() throws Exception {
+        create("discarded", LONG_HISTORY);
+        loadExport("discarded", "monday");
+        export("discarded", "tuesday");
+        writeEntities("discarded");
+        replaceWith("discarded", "tuesday", " --discard-writes");
+        export("discarded", "wednesday");
+        writeOtherEntities("discarded");
+    }
+
+    /** Writes of single rows are not guarded, so the replace needs no flag. */
+    private void discardPlainWrites() throws Exception {
+        Table table = create("discarded_plain", LONG_HISTORY);
+        loadExport("discarded_plain", "monday");
+        export("discarded_plain", "tuesday");
+        put(table, "load11", "s11", "written", 0);
+        remove(table, "load12", "s12");
+        put(table, "own", "field", "written", 0);
+        replaceWith("discarded_plain", "tuesday", "");
+        writeOtherEntities("discarded_plain");
+    }
+
+    private void hideEntityWrites() throws Exception {
+        create("hidden", LONG_HISTORY);
+        loadExport("hidden", "monday");
+        loadExport("hidden", "tuesday");
+        writeEntities("hidden");
+        shell("rollback_bulk_load -a hidden --hide-writes --watch");
+        expected.remove("hidden");
+        expectLoaded("hidden", "monday");
+        export("hidden", "wednesday");
+        writeOtherEntities("hidden");
+    }
+
+    /** The app has no envs, and only the partition of the deleted entity has a history. Tuesday's set is not loaded. */
+    private void startHistoryOnDemand() throws Exception {
+        create("on_demand", Map.of());
+        load("on_demand", "monday", LoadMode.REPLACE);
+        export("on_demand", "tuesday");
+        redis("on_demand", "DEL", "load10");
+        expected.get("on_demand").remove("load10\ts10");
+    }
+
+    /** Each app undoes writes with an app checkpoint that has earlier Redis writes: one loads it, and one is replaced by its restore. */
+    private void returnToCheckpoint() throws Exception {
+        for (String app : List.of("reloaded", "renewed")) {
+            Path store = directory.resolve("sets/" + app + "_backups");
+            create(app, LONG_HISTORY);
+            loadExport(app, "monday");
+            writeOtherEntities(app);
+            shell("checkpoint_app " + app + " --watch --to " + store);
+            Map<String, String> saved = new TreeMap<>(expected.get(app));
+            export(app, "tuesday");
+            writeEntities(app);
+            if (app.equals("reloaded")) {
+                String epoch = store.toFile().list((parent, name) -> name.matches("\\d+"))[0];
+                LoadSource checkpoint = new LoadSource(app, epoch, OneboxLayout.PROVIDER, app + "_backups", LoadMode.REPLACE);
+                shell(startCommand(checkpoint) + " --discard-writes");
+            } else {
+                shell("restore_app --watch --from " + store + " good", "rename good " + app + " --replace --force");
+            }
+            expected.put(app, saved);
+            export(app, "wednesday");
+        }
+    }
+
+    /** The load adds no field to the entity, although it had none when a client deleted it. */
+    private void loadBehindDeletedEntity() throws Exception {
+        create("deleted_first", Map.of("rocksdb.allow_ingest_behind", "true"));
+        redis("deleted_first", "DEL", "load");
+        load("deleted_first", "monday", LoadMode.BEHIND);
+        expected.get("deleted_first").keySet().removeIf(key -> key.startsWith("load\t"));
+    }
+
+    /** In the second set, which is not loaded, most entities lack their tier. */
+    private void guardColumns() throws Exception {
+        create("columns", Map.of("bulk_load.min_column_percent", "50", "replica.stale_read_seconds", "3600"));
+        List<String> lines = table("columns", 1);
+        loadTable("columns", lines, "--mode=replace");
+        build("columns", "few_tiers", lines.stream().map(line -> line.replaceFirst("([1-9]),gold", "$1,")).toList(),
+                "--hash-key=id", "--fields=*");
+    }
+
+    private void moveDrainingServer(OneboxLayout layout) throws Exception {
+        processes.killReplicaServer(REPLICAS.size());
+        List<HostPort> moved = new ArrayList<>(REPLICAS);
+        moved.add(DRAINING);
+        useLayout(new OneboxLayout(layout.directory(), metaServers, moved, layout.overrides()));
+        processes.startReplicaServer(REPLICAS.size());
+        await("the move", () -> !shell("nodes").contains(VACATED.toString()));
+        Readiness.await(client, moved.size(), PATIENCE_MS);
+    }
+
+    /** Deletes an entity, rewrites another, sets and deletes a loaded field, and adds an entity. */
+    private void writeEntities(String app) throws Exception {
+        redis(app, "DEL", "load10");
+        redis(app, "DEL", "load");
+        redis(app, "HSET", "load", "s1", "rewritten");
+        redis(app, "HSET", "load11", "s11", "written");
+        redis(app, "HDEL", "load12", "s12");
+        redis(app, "HSET", "own", "field", "written");
+        expectEntityWrites(app);
+    }
+
+    private void expectEntityWrites(String app) {
+        expected.get(app).keySet().removeIf(key -> key.matches("load(10|12)?\t.*"));
+        expect(app, "load", "s1", "rewritten");
+        expect(app, "load11", "s11", "written");
+        expect(app, "own", "field", "written");
+    }
+
+    /** Changes other entities than {@link #writeEntities}. */
+    private void writeOtherEntities(String app) throws Exception {
+        redis(app, "DEL", "load20");
+        redis(app, "HSET", "load21", "s21", "other");
+        expected.get(app).remove("load20\ts20");
+        expect(app, "load21", "s21", "other");
+    }
+
+    /** Builds a set, and returns its as-of time, which is now. */
+    private Instant export(String app, String name) throws Exception {
+        fileSet(app, name, LoadMode.REPLACE);
+        Instant time = timeBetweenWrites();
+        times.add(app + "\t" + name + "\t" + time);
+        return time;
+    }
+
+    private void loadExport(String app, String name) throws Exception {
+        replaceWith(app, name, " --as-of " + export(app, name));
+    }
+
+    private void replaceWith(String app, String name, String flags) throws Exception {
+        shell(startCommand(new LoadSource(app, "here", OneboxLayout.PROVIDER, name, LoadMode.REPLACE)) + flags);
+        expected.remove(app);
+        expectLoaded(app, name);
+    }
+
+    /** Repeats the write until it succeeds: the gateway may not listen yet, or not know the app. */
+    private static void redis(String app, String command, String key, String... arguments) throws Exception {
+        String line = command + " " + app + ":" + key + " " + String.join(" ", arguments);
+        await(line, () -> {
+            try (Socket socket = new Socket(HOST, REDIS_PORT)) {
+                socket.getOutputStream().write(bytes(line + "\r\n"));
+                String reply = new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8)).readLine();
+                if (!reply.startsWith(":")) {
+                    throw new IllegalStateException(reply);
+                }
+                return true;
+            }
+        });
+    }
+
+    /** Early releases lack this method. */
+    private void useLayout(OneboxLayout layout) throws Exception {
+        OneboxProcesses.class.getMethod("useLayout", OneboxLayout.class).invoke(processes, layout);
+    }
+
     /** Only the replicas know of the rename and the drop that follow the backup. */
     private void backUpMetaState() throws Exception {
         shell("meta_backup " + directory.resolve("sets/meta"), "rename recovered renamed");
@@ -664,7 +879,24 @@ public final class StoredData {
     }
 
     /** Runs the command of the release, and returns its output. */
-    private static String sluice(int expectedExitCode, List<String> arguments) throws Exception {
+    private String sluice(int expectedExitCode, List<String> arguments) throws Exception {
+        StringWriter output = new StringWriter();
+        int exitCode = format >= 10 ? runInThisProcess(arguments, output) : runInNewProcess(arguments, output);
+        if (exitCode != expectedExitCode) {
+            throw new IllegalStateException(arguments + " ended with exit code " + exitCode + ": " + output);
+        }
+        return output.toString();
+    }
+
+    /** Saves the start of a JVM. Early releases lack this method. */
+    private static int runInThisProcess(List<String> arguments, StringWriter output) throws Exception {
+        PrintWriter writer = new PrintWriter(output);
+        return (int) Class.forName("dev.sluice.dist.Sluice")
+                .getMethod("run", PrintWriter.class, PrintWriter.class, String[].class)
+                .invoke(null, writer, writer, arguments.toArray(String[]::new));
+    }
+
+    private static int runInNewProcess(List<String> arguments, StringWriter output) throws Exception {
         List<String> words = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
@@ -673,12 +905,8 @@ public final class StoredData {
                 "dev.sluice.dist.Sluice"));
         words.addAll(arguments);
         Process process = new ProcessBuilder(words).redirectErrorStream(true).start();
-        String output = new String(process.getInputStream().readAllBytes(), UTF_8);
-        int exitCode = process.waitFor();
-        if (exitCode != expectedExitCode) {
-            throw new IllegalStateException(arguments + " ended with exit code " + exitCode + ": " + output);
-        }
-        return output;
+        output.write(new String(process.getInputStream().readAllBytes(), UTF_8));
+        return process.waitFor();
     }
 
     private long countFiles(String below, String namePattern) throws Exception {

@@ -243,7 +243,7 @@ final class Format7Checks {
         assertRows(client, app, rows);
     }
 
-    private static Map<String, String> rowsOfSet(String name) {
+    static Map<String, String> rowsOfSet(String name) {
         Map<String, String> rows = new TreeMap<>();
         for (int i = 0; i < 30; i++) {
             rows.put((i < 10 ? "load" : "load" + i) + "\ts" + i, name + i);
@@ -251,7 +251,7 @@ final class Format7Checks {
         return rows;
     }
 
-    private static LoadSource set(String app, String name, LoadMode mode) {
+    static LoadSource set(String app, String name, LoadMode mode) {
         return new LoadSource(app, "here", OneboxLayout.PROVIDER, name, mode);
     }
 

@@ -206,6 +206,9 @@ final class StoredDataTest {
         if (format >= 8) {
             Format8Checks.assertStoredPaths(directory);
         }
+        if (format >= 10) {
+            Format10Checks.assertStoredMetaState(directory);
+        }
         try (Onebox onebox = Onebox.start(layout(format, metaServers));
                 SluiceClient client = SluiceClient.connect(metaServers, PATIENT)) {
             assertApps(client);
@@ -232,6 +235,9 @@ final class StoredDataTest {
             }
             if (uses.test(9)) {
                 new Format9Checks(directory, client, metaServers.get(0), expected("checkpoints.tsv")).assertAll();
+            }
+            if (uses.test(10)) {
+                new Format10Checks(directory, client).assertAll();
             }
         }
     }

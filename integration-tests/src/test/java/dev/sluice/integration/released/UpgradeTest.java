@@ -22,6 +22,7 @@ import dev.sluice.client.LoadSource;
 import dev.sluice.client.LoadStatus;
 import dev.sluice.client.SluiceClient;
 import dev.sluice.client.Table;
+import dev.sluice.common.FormatFeature;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.dist.demo.ReplicaDigests;
@@ -41,10 +42,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -69,6 +72,9 @@ final class UpgradeTest {
     private static final int ROWS = 20_000;
     private static final int VALUE_BYTES = 500;
     private static final int SMALL_ROWS = 100;
+    /** Enough to reach every partition. */
+    private static final List<String> DELETED_ENTITIES =
+            IntStream.range(0, 16).mapToObj(i -> "load-" + i).toList();
     /** So slow that the large load lasts until the limit is lifted. */
     private static final String SLOW_BYTES_PER_SECOND = "20000";
 
@@ -137,6 +143,8 @@ final class UpgradeTest {
 
             if (Effort.isSoak() || release == Release.newest()) {
                 downgradeTwoServersForAWhile(release);
+            } else if (!FormatFeature.ENTITY_WRITES.isIn(release.format())) {
+                requireRefusedEntityDeletes();
             }
             assertThat(admin.queryBulkLoad(APP).isEnded()).isFalse();
 
@@ -179,10 +187,12 @@ final class UpgradeTest {
         if (release.format() >= 8) {
             loadTableAndReplaceApp();
         }
-        assertThat(writtenFormat()).isEqualTo(release.format());
-        if (release == Release.newest()) {
+        if (FormatFeature.ENTITY_WRITES.isIn(release.format())) {
+            keepAndDiscardEntityDeletes();
+        } else {
             requireRefusedEntityDeletes();
         }
+        assertThat(writtenFormat()).isEqualTo(release.format());
         throttle(SLOW_BYTES_PER_SECOND);
         admin.controlBulkLoad(APP, BulkLoadControlType.BLC_RESTART);
 
@@ -210,17 +220,56 @@ final class UpgradeTest {
         }
     }
 
-    /** The primaries of both releases must name the cause. */
+    /** Every delete must fail with its cause, whichever release the primary runs, and change nothing. */
     private void requireRefusedEntityDeletes() {
-        List<CompletableFuture<Boolean>> deletes = IntStream.range(0, 16)
-                .mapToObj(i -> client.table("replace").withTimeoutMs(6_000).removeEntity(bytes("load-" + i)))
-                .toList();
-        // The last attempt may have too little time for an answer.
-        assertThat(deletes)
-                .map(delete -> delete.handle((found, failure) -> String.valueOf(failure))
-                        .join())
-                .allMatch(error -> error.contains("finish the upgrade") || error.contains("ERR_TIMEOUT"))
-                .anyMatch(error -> error.contains("need format version 10"));
+        int appId = create("entities", Map.of());
+        Table table = client.table("entities");
+        DELETED_ENTITIES.forEach(
+                key -> table.put(bytes(key), bytes("field"), bytes("written")).join());
+
+        // The client retries until its deadline, and the last attempt may have too little time for an answer.
+        List<String> unanswered = new ArrayList<>(DELETED_ENTITIES);
+        await().atMost(PATIENCE).until(() -> {
+            Map<String, CompletableFuture<String>> errors = new TreeMap<>();
+            for (String key : unanswered) {
+                errors.put(
+                        key,
+                        table.withTimeoutMs(2_000)
+                                .removeEntity(bytes(key))
+                                .handle((found, failure) -> String.valueOf(failure)));
+            }
+            errors.forEach((key, error) -> {
+                assertThat(error.join()).as(key).containsAnyOf("need format version 10", "ERR_TIMEOUT");
+                if (error.join().contains("need format version 10")) {
+                    unanswered.remove(key);
+                }
+            });
+            return unanswered.isEmpty();
+        });
+        assertThat(awaitEqualReplicas(appId).rows()).isEqualTo(DELETED_ENTITIES.size());
+    }
+
+    /** Members of both releases must agree on which entities a load leaves deleted. The first entity is rewritten after its delete. */
+    private void keepAndDiscardEntityDeletes() throws Exception {
+        Instant asOf = Instant.now();
+        int appId = create("entities", Map.of("replica.keep_writes_seconds", "3600"));
+        Table table = client.table("entities");
+        LoadSource source = buildFileSet("entities", LoadMode.REPLACE, SMALL_ROWS);
+        for (String key : DELETED_ENTITIES) {
+            table.put(bytes(key), bytes("field"), bytes("written")).join();
+            assertThat(table.removeEntity(bytes(key)).join()).as(key).isTrue();
+        }
+        table.put(bytes("load-0"), bytes("field"), bytes("rewritten")).join();
+
+        admin.startBulkLoad(source, LoadConditions.none().withAsOf(asOf));
+        awaitSuccess("entities");
+        assertThat(awaitEqualReplicas(appId).rows()).isEqualTo(SMALL_ROWS - DELETED_ENTITIES.size() + 1);
+        assertThat(table.get(bytes("load-0"), bytes("field")).join().orElseThrow())
+                .isEqualTo(bytes("rewritten"));
+
+        admin.startBulkLoad(source, LoadConditions.none().withDiscardedWrites());
+        awaitSuccess("entities");
+        assertThat(awaitEqualReplicas(appId).rows()).isEqualTo(SMALL_ROWS);
     }
 
     private void markAndCheckpoint() {

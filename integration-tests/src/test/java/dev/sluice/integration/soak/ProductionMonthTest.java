@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs the cluster of {@link OldClusterTest} for 30 nights as the production guide configures it, with two {@link Team}s. It starts on
- * release 0.5.0, and is upgraded during the loads of three nights. A failed run keeps its logs.
+ * the newest release, and is upgraded during the loads of three nights. A failed run keeps its logs.
  */
 @Tag("long")
 @Tag("soak")
@@ -38,7 +38,6 @@ final class ProductionMonthTest {
     private static final Logger LOG = LoggerFactory.getLogger(ProductionMonthTest.class);
     private static final int NIGHTS = 30;
     private static final int BACKUPS_KEPT = 7;
-    private static final String STALE_READS = " replica.stale_read_seconds 86400";
     private static final List<Team.Names> TEAMS = List.of(
             new Team.Names("users", "shop", "nightly", "gateway", true),
             new Team.Names("clicks", "ads", "ads", "ads", false));
@@ -50,7 +49,6 @@ final class ProductionMonthTest {
     private GuideSetup guide;
     private AgingCluster cluster;
     private Commands admin;
-    private String gatewayConfig;
 
     static LongStream seeds() {
         long first = Long.getLong("sluice.seeds.first", 0);
@@ -63,7 +61,6 @@ final class ProductionMonthTest {
         guide = new GuideSetup(directory);
         cluster = new AgingCluster(directory, guide);
         admin = new Commands(cluster, directory, guide.tlsArguments("admin"));
-        gatewayConfig = Files.readString(gatewayConfigFile());
     }
 
     @AfterEach
@@ -110,19 +107,18 @@ final class ProductionMonthTest {
         cluster.assertNoReplicaFailed();
     }
 
-    /** Follows the guide, without the two settings that the release lacks. The second team also gets the first one's history and backups. */
+    /** Follows the guide. The second team also gets the first one's history and backups. */
     private void startOldRelease(Random random) throws Exception {
-        String classes = Release.V0_5_0.classPath();
-        Files.writeString(gatewayConfigFile(), gatewayConfig.replaceFirst("state_dir.*", ""));
+        String classes = Release.newest().classPath();
         for (Team.Names names : TEAMS) {
             Files.createDirectories(cluster.store().resolve("sets/" + names.root()));
         }
         cluster.servers().forEach(server -> server.useClasses(classes));
-        cluster.start(Release.V0_5_0.format());
-        guide.appCommands().forEach(command -> shell(command.replace(STALE_READS, "")));
+        cluster.start(Release.newest().format());
+        guide.appCommands().forEach(this::shell);
         guide.appCommands().stream()
                 .filter(command -> command.contains("keep_writes") || command.contains("schedule"))
-                .forEach(command -> shell(command.replace(STALE_READS, "").replace("users", "clicks")));
+                .forEach(command -> shell(command.replace("users", "clicks")));
         for (Team.Names names : TEAMS) {
             teams.add(new Team(
                     cluster, guide, names, classes, directory.resolve(names.root()), new Random(random.nextLong())));
@@ -156,9 +152,7 @@ final class ProductionMonthTest {
 
     private void finishUpgrade() throws Exception {
         cluster.awaitFormat(FormatVersions.NEWEST);
-        Files.writeString(gatewayConfigFile(), gatewayConfig);
         for (Team team : teams) {
-            shell("set_app_envs --app " + team.app() + STALE_READS);
             team.upgrade();
         }
     }
@@ -192,10 +186,6 @@ final class ProductionMonthTest {
     private void awaitReads() {
         teams.forEach(team -> cluster.eventually("stale reads of " + team.app())
                 .until(team.clients()::readPermanentEntities, List::isEmpty));
-    }
-
-    private Path gatewayConfigFile() {
-        return guide.configDirectory().resolve("redis-gateway.ini");
     }
 
     private void shell(String command) {

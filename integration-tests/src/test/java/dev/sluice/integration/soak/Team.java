@@ -36,7 +36,6 @@ final class Team implements AutoCloseable {
             "../bulkload/parquet/target/plugin/*",
             "../bulkload/lake/target/plugin/*");
     private static final Set<Integer> RETRIED_EXIT_CODES = Set.of(5, 6);
-    /** Release 0.5.0 does not notice the last one. */
     private static final List<Defect> DEFECTS = List.of(Defect.TRUNCATED, Defect.DUPLICATE_KEY, Defect.NULL_COLUMNS);
 
     private static final int EXIT_REFUSED = 4;
@@ -88,9 +87,10 @@ final class Team implements AutoCloseable {
         gateway.set(
                 "redis_gateway.cluster_tls_key",
                 guide.credential(names.gatewayUser() + ".key").toString());
+        gateway.set("redis_gateway.allow_writes", "true");
         gateway.useClasses(oldClasses);
         gateway.start();
-        clients = new TeamClients(cluster, guide, gateway, app, false);
+        clients = new TeamClients(cluster, guide, gateway, app);
     }
 
     String app() {
@@ -103,18 +103,17 @@ final class Team implements AutoCloseable {
 
     void upgrade() throws Exception {
         oldClasses = null;
-        shell(admin, "set_app_envs --app " + app + " replica_access_controller.writers " + names.gatewayUser())
-                .exits(0);
         clients.close();
         gateway.stop();
         gateway.useClasses(OneboxProcesses.OUR_CLASSES);
-        gateway.set("redis_gateway.allow_writes", "true");
         gateway.start();
-        clients = new TeamClients(cluster, guide, gateway, app, true);
+        clients = new TeamClients(cluster, guide, gateway, app);
     }
 
     void loadFirstExport() {
         load(0).exits(0);
+        shell(admin, "set_app_envs --app " + app + " replica_access_controller.writers " + names.gatewayUser())
+                .exits(0);
         oracle.forgetGenerations();
     }
 
@@ -137,19 +136,16 @@ final class Team implements AutoCloseable {
         if (luck < 2 && isServed) {
             LOG.info("{}: the upstream job is late", app);
             write(4);
-            // Release 0.5.0 would load the unchanged export again under tonight's time.
-            if (oldClasses == null) {
-                assertThat(load(today()).exits(0)).contains("already_served");
-            }
+            assertThat(load(today()).exits(0)).contains("already_served");
             if (luck == 0) {
                 return;
             }
         }
-        Defect defect = luck == 2 || luck == 3 ? DEFECTS.get(random.nextInt(oldClasses == null ? 3 : 2)) : Defect.NONE;
+        Defect defect = luck == 2 || luck == 3 ? DEFECTS.get(random.nextInt(DEFECTS.size())) : Defect.NONE;
         export = job.run(defect);
         isServed = false;
         LOG.info("{}: defect {}, columns {}", app, defect, job.columns());
-        if (luck == 4 && oldClasses == null) {
+        if (luck == 4) {
             waitingDay = today();
             incident.join();
             repartition();
@@ -223,9 +219,7 @@ final class Team implements AutoCloseable {
                                 + cluster.store().resolve("backups/" + app) + " --checkpoint " + backup.id())
                 .exits(0);
         String rename = "rename " + app + "_good " + app + " --replace";
-        if (oldClasses == null) {
-            assertThat(shell(admin, rename).exits(1)).contains("--force");
-        }
+        assertThat(shell(admin, rename).exits(1)).contains("--force");
         shell(admin, rename + " --force").exits(0);
         oracle.restore(backup.entities());
         isServed = false;
@@ -356,7 +350,7 @@ final class Team implements AutoCloseable {
                     : job.columns().get(random.nextInt(job.columns().size()));
             writes.add(
                     switch (random.nextInt(4)) {
-                        case 0 -> new Write(today(), key, oldClasses == null ? null : field, null);
+                        case 0 -> new Write(today(), key, null, null);
                         case 1 -> new Write(today(), key, field, null);
                         default -> new Write(today(), key, field, "written-" + random.nextInt(1000));
                     });

@@ -2,11 +2,9 @@ package dev.sluice.integration.soak;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
 
 import dev.sluice.client.Row;
 import dev.sluice.client.ScanOptions;
-import dev.sluice.client.Table;
 import dev.sluice.dist.demo.ReplicaDigests;
 import dev.sluice.integration.redis.RespClient;
 import dev.sluice.integration.soak.EntityOracle.Write;
@@ -23,15 +21,12 @@ import java.util.stream.Stream;
 final class TeamClients implements AutoCloseable {
     private final AgingCluster cluster;
     private final String app;
-    private final boolean isGatewayWritable;
     private final RespClient reader;
     private final RespClient writer;
 
-    TeamClients(AgingCluster cluster, GuideSetup guide, Server gateway, String app, boolean isGatewayWritable)
-            throws IOException {
+    TeamClients(AgingCluster cluster, GuideSetup guide, Server gateway, String app) throws IOException {
         this.cluster = cluster;
         this.app = app;
-        this.isGatewayWritable = isGatewayWritable;
         reader = cluster.eventually("the start of " + gateway)
                 .ignoreExceptionsInstanceOf(IOException.class)
                 .until(() -> guide.connect(gateway), Objects::nonNull);
@@ -42,9 +37,7 @@ final class TeamClients implements AutoCloseable {
     void write(Write write) {
         String key = app + ":" + write.key();
         cluster.eventually(write.toString()).untilAsserted(() -> {
-            if (!isGatewayWritable) {
-                assertThatCode(() -> writeWithJava(write)).doesNotThrowAnyException();
-            } else if (write.field() == null) {
+            if (write.field() == null) {
                 assertThat(writer.ask("DEL", key)).startsWith(":");
             } else if (write.value() == null) {
                 assertThat(writer.ask("HDEL", key, write.field())).startsWith(":");
@@ -53,17 +46,6 @@ final class TeamClients implements AutoCloseable {
                         .startsWith(":");
             }
         });
-    }
-
-    private void writeWithJava(Write write) {
-        Table table = cluster.client().table(app);
-        byte[] key = write.key().getBytes(UTF_8);
-        byte[] field = Objects.requireNonNull(write.field()).getBytes(UTF_8);
-        if (write.value() == null) {
-            table.remove(key, field).join();
-        } else {
-            table.put(key, field, write.value().getBytes(UTF_8)).join();
-        }
     }
 
     /** A read may fail during an incident, but must never miss an entity that every generation has. Returns the errors. */
@@ -84,7 +66,7 @@ final class TeamClients implements AutoCloseable {
 
     void assertNoAccess(String otherApp) throws IOException {
         assertThat(reader.ask("HGETALL", otherApp + ":1")).startsWith("-NOPERM");
-        assertThat(writer.ask("DEL", otherApp + ":1")).startsWith(isGatewayWritable ? "-NOPERM" : "-READONLY");
+        assertThat(writer.ask("DEL", otherApp + ":1")).startsWith("-NOPERM");
     }
 
     /** Compares the primaries, the other replicas and the gateway with the oracle. */
