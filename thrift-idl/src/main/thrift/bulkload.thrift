@@ -59,6 +59,7 @@ struct ExportVerdict {
     1: ExportOrder order = ExportOrder.NEWER;
     2: string message = "";
     3: optional string warning;      // with SERVED: the export is older than its as-of time claims
+    4: optional bool wantsContent;      // the verdict may change if the check is repeated with the content
 }
 
 struct StartBulkLoadRequest {
@@ -135,6 +136,8 @@ struct LoadDetails {
     4: string note = "";                     // a message about the load as a whole
     5: optional bool held;                   // staged, and waiting for an approval
     6: optional bool checksSize;             // the size guard has not decided yet
+    7: optional string writes;          // of a load that has succeeded: what it did to client writes and merged rows
+    8: optional bool dropsRows;         // with writes: it has dropped or may have overwritten some
 }
 
 struct QueryBulkLoadResponse {
@@ -220,6 +223,7 @@ struct QueryLoadTargetRequest {
     35: optional bool wantsRoots;
     45: optional bool wantsColumns;
     46: optional bool wantsHeldLoad; // the response's directory is then that of its set
+    50: optional StartBulkLoadRequest start;    // asks for writesRefusal; only the mode and the fields about writes are read
 }
 
 // A directory in one of the cluster's block stores.
@@ -253,7 +257,7 @@ struct QueryLoadTargetResponse {
     11: list<string> setsInUse = []; // the directories of sets with this name that a load of any app still needs,
                                      // or from which a renamed app was last replaced
     12: optional StoreDirectory directory;
-    13: bool keepsWrites;            // the app has a write history
+    13: bool keepsWrites;            // always true; tools up to 0.6.0 otherwise refuse an as-of time
     21: optional bool hasGuardedWrites; // a replace needs asOfMs or discardWrites
     14: i32 replicaCount;            // 0 if the app does not exist
     15: optional i32 minSizePercent; // the app's env
@@ -271,6 +275,9 @@ struct QueryLoadTargetResponse {
     46: optional map<string, i64> servedValues; // likewise, by column
     47: optional string heldContent; // with wantsHeldLoad, if the first of loads is held: identifies its manifests
     48: optional i64 heldAsOfMs;
+    50: optional string writesRefusal;  // with start: why that load would be refused, because it would lose client writes
+    51: optional map<i64, i64> exportTimesMs;   // by generation: the time of the export or app checkpoint that filled it
+    52: optional i64 oldestAsOfMs;      // earlier writes are in an app checkpoint or a replaced app; primaries have further limits
 }
 
 // Sluice extension, since format version 8: `sluice load` names the finished files of a set that it is still building, so that the replicas

@@ -97,6 +97,18 @@ struct KeyValue {
     3: optional i32 expireTsSeconds;
 }
 
+// preview_load is Sluice's own. It returns the changes by which the publish of a staged load would keep clients' writes.
+struct PreviewLoadRequest {
+    1: i64 loadId;
+    2: base.Blob fromKey = {};       // a stored key
+}
+
+struct PreviewLoadResponse {
+    1: bool isPrepared;              // false: the primary has not prepared the publish of that load
+    2: list<KeyValue> changes = [];  // stored keys in order, and stored values; an empty value deletes the row
+    3: optional base.Blob nextKey;   // unset after the last change
+}
+
 struct MultiPutRequest {
     1: base.Blob hashKey = {};
     2: list<KeyValue> kvs = [];      // key = sort key

@@ -47,6 +47,7 @@ struct PublishMutation {
     6: optional bool restore;           // for mode replace: the replaced generation was never served; older servers ignore it
     7: optional bool tracksPeriods;     // since format 8: replicas track which generations have which writes from here on
     8: optional bool keepsEntitiesDeleted;  // since format 10: mode behind adds no field to an entity that has a tombstone
+    9: optional bool keepsLedger;       // since format 11: replicas keep a write ledger from here on
 }
 
 // The wanted state of a partition's write history. Times are in milliseconds since 1970.
@@ -56,6 +57,7 @@ struct HistoryMutation {
     3: i64 pinLoadId;                   // the load whose publish keeps the writes since pinFromMs; 0: none
     4: i64 pinFromMs;
     5: optional bool tracksPeriods;     // as in PublishMutation
+    6: optional bool keepsLedger;       // as in PublishMutation
 }
 
 // Exactly one of rows, publish and kind is set; none: a mutation that changes nothing.
@@ -265,6 +267,14 @@ struct KeptEpochReport {
     3: optional string problem;      // why no copy can be made at present
 }
 
+// What a publish did to the client writes of a partition. A write is one changed row, or the delete or expiry of an entity.
+struct WriteOutcome {
+    1: i64 kept;
+    2: i64 dropped;                     // for a merge: the writes that it may have overwritten
+    3: bool isCountIncomplete;          // it also dropped writes that were never counted
+    4: i64 droppedMergedRows;
+}
+
 struct ReplicaReport {
     1: required base.WireGpid gpid;
     2: i64 ballot;
@@ -287,8 +297,10 @@ struct ReplicaReport {
     19: optional bool wantsNewBallot;                    // with ERROR: a primary that could not be created now can be; with INACTIVE: a member has moved to another disk
     20: optional list<KeptEpochReport> keptEpochs;       // of the epochs that its app's envs keep; one that is being opened is left out
     21: optional i64 needsEpochAfter;                    // from a primary that serves substitute rows until a higher epoch is committed
-    30: optional i64 historySinceMs;                     // from a primary that records client writes: how far back it has them
+    30: optional i64 historySinceMs;                     // from a primary that records client writes: the oldest usable as-of time
     31: optional bool hasGuardedWrites;                  // from a primary or checkpoint writer: a replace must keep its writes, or be told to discard them
+    32: optional bool servesWrites;     // since format 11, from a primary: it serves client writes on top of its export
+    33: optional WriteOutcome writeOutcome;     // since format 11, from a primary: of the load that publishedLoadId names
     40: optional i64 writeHold;                          // the directive's, once the primary has applied all writes that it accepted
     41: optional i64 lastWriteMs;                        // with writeHold: Unix time of the partition's newest client write; 0: none
     42: optional i64 wallMs;                             // with writeHold: the time with which the primary would stamp a write now

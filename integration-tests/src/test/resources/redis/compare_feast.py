@@ -57,7 +57,7 @@ project: shop
 provider: local
 registry: registry-{port}.db
 entity_key_serialization_version: 3
-online_store: {{type: redis, connection_string: "127.0.0.1:{port}", full_scan_for_deletion: false}}
+online_store: {{type: redis, connection_string: "127.0.0.1:{port}", full_scan_for_deletion: false, key_ttl_seconds: 86400}}
 """)
     store = FeatureStore(".")
     store.apply([user, region, *views])
@@ -138,4 +138,8 @@ assert written != expected.proto
 assert read(ours).proto == written, "materialize or push wrote other values"
 subprocess.run([*load, "features.parquet", f"--as-of={exported.isoformat()}"], check=True)
 assert read(ours).proto == written, "the next load has undone writes"
+expiring = [key for key in second.keys() if second.ttl(key) > 0]
+assert len(expiring) >= len(events), "the next load has undone key_ttl_seconds"
+for key in expiring:
+    assert min(second.httl(key, *second.hkeys(key))) > 0, f"a field outlives {key}"
 print("the writes are equal")

@@ -309,7 +309,7 @@ public final class AdminClient {
         ClientException.await(async.rollbackBulkLoad(app, generation));
     }
 
-    /** Like {@link #rollbackBulkLoad}, but client writes and deletes stay visible. Needs the app env {@code replica.keep_writes_seconds}. */
+    /** Like {@link #rollbackBulkLoad}, but client writes and deletes stay visible.  */
     public void rollbackBulkLoadKeepingWrites(String app, long generation) {
         ClientException.await(async.rollbackBulkLoadKeepingWrites(app, generation));
     }

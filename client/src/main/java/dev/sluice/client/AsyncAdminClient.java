@@ -484,9 +484,8 @@ public final class AsyncAdminClient {
     }
 
     /**
-     * Like {@link #rollbackBulkLoad}, but client writes and deletes stay visible. The app needs the env {@code
-     * replica.keep_writes_seconds}. The rollback fails with {@code ERR_INVALID_STATE} if the write history cannot tell which
-     * writes the generation lacks, or if it would hide merged rows.
+     * Like {@link #rollbackBulkLoad}, but client writes and deletes stay visible. Merged rows are dropped. The rollback fails
+     * with {@code ERR_INVALID_STATE} if the write history does not reach back to the first write that the generation lacks.
      */
     public CompletableFuture<Void> rollbackBulkLoadKeepingWrites(String app, long generation) {
         return loads.sendRollback(app, generation, true, false).thenAccept(reply -> {});

@@ -78,7 +78,7 @@ public final class LoadConditions {
 
     /**
      * Declares the time of the set's snapshot. Client writes and deletes at or after it win over the loaded rows. The mode must be replace
-     * or merge, and the app needs the env {@code replica.keep_writes_seconds}. If its write history does not reach back that far, the
+     * or merge. If clients have written since then, and the write history does not reach back that far, the
      * start or else the load fails with {@code ERR_INVALID_STATE}.
      *
      * @throws IllegalArgumentException unless the time is in the years 1970 to 9999

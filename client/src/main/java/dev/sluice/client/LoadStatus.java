@@ -11,6 +11,7 @@ import dev.sluice.wire.bulkload.QueryBulkLoadResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 
@@ -68,6 +69,8 @@ public record LoadStatus(
      * @param note a message about the whole load; may be empty
      * @param held see {@link LoadStatus#isHeld}
      * @param checksSize true while the size guard has not decided whether to accept the load
+     * @param writes what a successful load did to client writes and merged rows; empty if that is unknown
+     * @param dropsRows true if the load has dropped some of those, or may have overwritten them
      */
     public record Details(
             Optional<Transfer> transfer,
@@ -75,7 +78,20 @@ public record LoadStatus(
             int moreWaiting,
             String note,
             boolean held,
-            boolean checksSize) {
+            boolean checksSize,
+            String writes,
+            boolean dropsRows) {
+        /** Creates the details of a load that has not succeeded. */
+        public Details(
+                Optional<Transfer> transfer,
+                Map<Integer, String> waiting,
+                int moreWaiting,
+                String note,
+                boolean held,
+                boolean checksSize) {
+            this(transfer, waiting, moreWaiting, note, held, checksSize, "", false);
+        }
+
         /** Creates the details of a load without conditions. */
         public Details(Optional<Transfer> transfer, Map<Integer, String> waiting, int moreWaiting, String note) {
             this(transfer, waiting, moreWaiting, note, false, false);
@@ -188,6 +204,8 @@ public record LoadStatus(
                 details.getMoreWaiting(),
                 details.getNote(),
                 details.isHeld(),
-                details.isChecksSize());
+                details.isChecksSize(),
+                Objects.requireNonNullElse(details.getWrites(), ""),
+                details.isDropsRows());
     }
 }

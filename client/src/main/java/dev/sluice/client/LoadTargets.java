@@ -1,8 +1,14 @@
 package dev.sluice.client;
 
+import dev.sluice.common.rpc.DataRpcs;
+import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.bulkload.PrefetchBulkLoadRequest;
 import dev.sluice.wire.bulkload.QueryLoadTargetRequest;
 import dev.sluice.wire.bulkload.QueryLoadTargetResponse;
+import dev.sluice.wire.bulkload.StartBulkLoadRequest;
+import dev.sluice.wire.data.PreviewLoadRequest;
+import dev.sluice.wire.data.PreviewLoadResponse;
+import java.util.Optional;
 
 /** Asks the meta leader about the app and the store of a load. Internal: it is public for {@code sluice load} only. Calls block. */
 public final class LoadTargets {
@@ -18,5 +24,22 @@ public final class LoadTargets {
 
     public void prefetch(PrefetchBulkLoadRequest request) {
         var unused = ClientException.await(admin.loads().prefetch(request));
+    }
+
+    /** Why a load would be refused because it would lose client writes; empty if no reason is known yet. */
+    public Optional<String> findWritesRefusal(String app, LoadMode mode, LoadConditions conditions) {
+        StartBulkLoadRequest start = conditions.applyTo(new StartBulkLoadRequest().setMode(mode.getValue()));
+        return Optional.ofNullable(
+                query(new QueryLoadTargetRequest(app).setStart(start)).getWritesRefusal());
+    }
+
+    /** Reads a page of the changes by which a staged load keeps the client writes of a partition. */
+    public static PreviewLoadResponse preview(Table table, int partition, PreviewLoadRequest request) {
+        return ClientException.await(table.calls()
+                .scan(
+                        DataRpcs.PREVIEW_LOAD,
+                        request,
+                        PartitionTarget.ofPartition(partition),
+                        () -> "preview load " + request.getLoadId()));
     }
 }

@@ -102,6 +102,8 @@ public enum FormatFeature {
     SCHEMALESS_TABLES(11),
     /** The meta state records which members were replaced by other data, and where an operator's choice of a primary gave up writes. */
     SUBSTITUTE_MEMBERS(11),
+    /** Engines keep a ledger of the client writes that count for each generation, and the history records the expiry of entities. */
+    WRITE_LEDGER(11),
     ;
 
     private final int since;

@@ -39,13 +39,12 @@ public final class LoadConditionOptions {
             converter = Time.class,
             description = {
                 "Time of the set's snapshot, such as 2026-12-24T02:00:00Z. Client writes",
-                "and deletes since then win over the loaded rows. Needs a write history",
-                "(replica.keep_writes_seconds)."
+                "and deletes since then win over the loaded rows."
             })
     private @Nullable Instant asOf;
 
     @Option(
-            names = "--discard-writes",
+            names = {"--discard-writes", "--hide-writes"},
             description = {
                 "With --mode replace, instead of --as-of: load even if that discards writes",
                 "of Redis clients or entity deletes."

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalLong;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -176,5 +177,12 @@ public final class LoadView {
             text.append(' ').append(state.getDownloadProgress()).append('%');
         }
         return text.toString();
+    }
+
+    /** Tells what a successful load did to client writes: as a warning if it has dropped rows, and otherwise as a note. */
+    public static void reportWrites(LoadStatus status, Consumer<String> note, Consumer<String> warning) {
+        status.details()
+                .filter(details -> !details.writes().isEmpty())
+                .ifPresent(details -> (details.dropsRows() ? warning : note).accept(details.writes()));
     }
 }

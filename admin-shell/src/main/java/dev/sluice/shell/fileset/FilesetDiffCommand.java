@@ -178,7 +178,7 @@ final class FilesetDiffCommand implements Callable<Integer> {
                     List<Path> paths = sample.fetch(held, partition, directory);
                     try (ServedRows served = load.servedRows(partition, manifest, paths, sample.hashKey)) {
                         new PartitionDiff(load.mode(), manifest, paths, StoredValue.expiryNow(clock.wallMs()))
-                                .walk(served, sample.hashKey, sink);
+                                .walk(served, load.keptWrites(partition, sample.hashKey), sample.hashKey, sink);
                     }
                 });
             }
@@ -208,7 +208,7 @@ final class FilesetDiffCommand implements Callable<Integer> {
                                             after.manifests().get(partition),
                                             paths,
                                             DeletionMark.EXPIRY)
-                                    .walk(rows, sample.hashKey, sink);
+                                    .walk(rows, null, sample.hashKey, sink);
                         }
                     });
             if (key == null) {

@@ -12,9 +12,12 @@ import dev.sluice.client.SluiceClient;
 import dev.sluice.client.Table;
 import dev.sluice.common.FormatFeature;
 import dev.sluice.common.data.StoredKey;
+import dev.sluice.wire.Blob;
 import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.bulkload.QueryLoadTargetRequest;
 import dev.sluice.wire.bulkload.QueryLoadTargetResponse;
+import dev.sluice.wire.data.PreviewLoadRequest;
+import dev.sluice.wire.data.PreviewLoadResponse;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -86,10 +89,35 @@ record HeldLoad(SluiceClient client, String app, QueryLoadTargetResponse target)
             return Optional.of(
                     "a changed entity only gains fields. Keys that were deleted from the app are shown as added, but the load does not bring them back");
         }
-        return target.getHeldAsOfMs() == 0
+        return target.getHeldAsOfMs() == 0 || canPreviewWrites()
                 ? Optional.empty()
                 : Optional.of("client writes since " + Instant.ofEpochMilli(target.getHeldAsOfMs())
-                        + " are shown as differences, but the load keeps them");
+                        + " are shown as differences until the cluster is upgraded, but the load keeps them");
+    }
+
+    private boolean canPreviewWrites() {
+        return FormatFeature.WRITE_LEDGER.isIn(target.getFormat());
+    }
+
+    /** The client writes that the load keeps in a partition, or at least those of one entity; null if it keeps none. */
+    RowsWithKeptWrites.@Nullable Pages keptWrites(int partition, byte @Nullable [] onlyHashKey) {
+        if (target.getHeldAsOfMs() == 0 || !canPreviewWrites()) {
+            return null;
+        }
+        return from -> {
+            PreviewLoadResponse page =
+                    LoadTargets.preview(client.table(app), partition, new PreviewLoadRequest(id(), Blob.of(from)));
+            if (!page.isIsPrepared()) {
+                requireStillHeld();
+                throw new IOException("the primary of partition " + partition + " is preparing load " + id()
+                        + " again, as after a restart: try again in a moment");
+            }
+            boolean isPastEntity = onlyHashKey != null
+                    && page.isSetNextKey()
+                    && !Arrays.equals(
+                            onlyHashKey, StoredKey.hashKey(page.getNextKey().bytes()));
+            return isPastEntity ? page.setNextKey(null) : page;
+        };
     }
 
     /** The served rows of one entity, or at least those that the given files of a partition can change. */

@@ -38,13 +38,22 @@ final class PartitionDiff {
         this.expiryNow = expiryNow;
     }
 
-    /** Without {@code onlyHashKey}, a load that keeps other entities is compared only in the entities of its set. */
-    void walk(RowCursor old, byte @Nullable [] onlyHashKey, Sink sink) throws IOException, StoppedException {
+    /** Without {@code onlyHashKey}, a load that keeps other entities is compared only in the entities of its set.
+     * {@code keptWrites} is null if the load keeps none. */
+    void walk(RowCursor old, RowsWithKeptWrites.@Nullable Pages keptWrites, byte @Nullable [] onlyHashKey, Sink sink)
+            throws IOException, StoppedException {
         boolean deletesEntities = mode == LoadMode.MERGE
                 && manifest.table().filter(TableFacts::deletesEntities).isPresent();
         // The tombstone of an entity follows its fields, so a second cursor looks ahead.
-        try (SstMerge set = new SstMerge(files, manifest.hasDeletes());
+        try (SstMerge loaded = new SstMerge(files, manifest.hasDeletes());
                 SstMerge ahead = new SstMerge(deletesEntities ? files : List.of(), true)) {
+            RowCursor set = keptWrites == null
+                    ? loaded
+                    : new RowsWithKeptWrites(
+                            loaded,
+                            keptWrites,
+                            onlyHashKey == null ? new byte[0] : StoredKey.of(onlyHashKey, new byte[0]),
+                            mode == LoadMode.MERGE);
             boolean hasOld = advance(old);
             boolean hasNew = advance(set);
             byte[] lastOfSet = new byte[0];
@@ -89,7 +98,7 @@ final class PartitionDiff {
         return Arrays.equals(nextDeleted, entity);
     }
 
-    private static boolean advance(RowCursor rows) throws IOException {
+    static boolean advance(RowCursor rows) throws IOException {
         boolean hasRow = rows.next();
         if (hasRow && !StoredKey.isValid(rows.key())) {
             throw invalid(rows);

@@ -5,7 +5,6 @@ import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.ColumnCounts;
 import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.fileset.TableFacts;
-import dev.sluice.bulkload.load.KeepWrites;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.client.ClientException;
 import dev.sluice.client.LoadTargets;
@@ -17,7 +16,6 @@ import dev.sluice.common.time.Clock;
 import dev.sluice.common.view.CountFormat;
 import dev.sluice.shell.fileset.BuildArguments;
 import dev.sluice.shell.fileset.ClusterPaths;
-import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.ExportCheck;
 import dev.sluice.wire.bulkload.ExportOrder;
 import dev.sluice.wire.bulkload.ExportVerdict;
@@ -137,18 +135,17 @@ final class LoadJob implements AutoCloseable {
         if (result.isPresent()) {
             return result.get();
         }
-        if (writer.target().isHasGuardedWrites()
-                && settings.mode() == LoadMode.REPLACE
-                && settings.conditions().asOf().isEmpty()
-                && !settings.conditions().discardsWrites()) {
-            throw new LoadFailure(LoadFailure.Kind.FAILED, KeepWrites.WOULD_DISCARD);
-        }
         ExportCheck check =
                 settings.exportCheck(input).setSnapshot(input.snapshot().isEmpty() ? null : input.snapshot());
         cluster.restartTimeout();
-        result = compareExport(cluster, input, check, writer.target());
+        result = compareExport(cluster, input, check);
         if (result.isPresent()) {
             return result.get();
+        }
+        Optional<String> refusal = cluster.call(() -> new LoadTargets(cluster.admin())
+                .findWritesRefusal(settings.app(), settings.mode(), settings.conditions()));
+        if (refusal.isPresent()) {
+            throw new LoadFailure(LoadFailure.Kind.FAILED, refusal.get());
         }
         LoadInput.Prepared set = prepare(cluster, input, writer, partitions);
         check.setContent(set.identity().content()).setExpiresAtMs(set.lifetime().expiresAtMs());
@@ -188,22 +185,15 @@ final class LoadJob implements AutoCloseable {
     }
 
     /** Saves the build of an export that is not to be loaded. The meta leader decides again when the load starts. */
-    private Optional<LoadResult> compareExport(
-            RetryingCluster cluster, LoadInput input, ExportCheck check, QueryLoadTargetResponse target)
+    private Optional<LoadResult> compareExport(RetryingCluster cluster, LoadInput input, ExportCheck check)
             throws IOException, StoppedException {
         Instant asOf = settings.conditions().asOf().orElse(null);
         if (asOf == null || settings.mode() != LoadMode.REPLACE) {
             return Optional.empty();
         }
         ExportVerdict verdict = cluster.judge(asOf, check);
-        // A load's id is its start time. Files that are newer than every load are not read twice.
-        boolean mayBeUnchanged = settings.ifNewer()
-                && verdict.getOrder() == ExportOrder.NEWER
-                && target.getLoads().stream()
-                        .anyMatch(load -> load.getStatus() == BulkLoadStatus.BLS_SUCCEED
-                                && load.getMode() == LoadMode.REPLACE.getValue()
-                                && load.getLoadId() >= check.getWrittenAtMs());
-        if (verdict.getOrder() == ExportOrder.SAME_TIME || mayBeUnchanged) {
+        // Servers up to 0.6.0 ask for the content by the order alone.
+        if (verdict.isWantsContent() || verdict.getOrder() == ExportOrder.SAME_TIME) {
             Optional<InputIdentity> identity = input.identity();
             if (identity.isEmpty()) {
                 return Optional.empty();
@@ -216,10 +206,10 @@ final class LoadJob implements AutoCloseable {
 
     /** Returns the result if the app already serves the export. Warns or fails if the export is not newer. */
     private Optional<LoadResult> heed(ExportVerdict verdict) {
+        if (verdict.isSetWarning()) {
+            terminal.warn(verdict.getWarning());
+        }
         if (verdict.getOrder() == ExportOrder.SERVED) {
-            if (verdict.isSetWarning()) {
-                terminal.warn(verdict.getWarning());
-            }
             return Optional.of(LoadResult.ofServed(verdict));
         }
         if (verdict.getOrder() != ExportOrder.NEWER) {
@@ -322,10 +312,6 @@ final class LoadJob implements AutoCloseable {
                     LoadFailure.Kind.FAILED,
                     "--mode behind needs an app that was created with the env rocksdb.allow_ingest_behind=true, and app '"
                             + settings.app() + "' was not");
-        }
-        Instant asOf = settings.conditions().asOf().orElse(null);
-        if (asOf != null && target.getAppId() != 0 && !target.isKeepsWrites()) {
-            throw new LoadFailure(LoadFailure.Kind.FAILED, KeepWrites.NOT_RECORDED);
         }
         if (arguments.appId() != BulkLoadInfo.UNBOUND && arguments.appId() != target.getAppId()) {
             throw new LoadFailure(

@@ -190,6 +190,10 @@ final class LoadStarter {
             if (started.verdict().getOrder() == ExportOrder.OLDER) {
                 terminal.warn(started.verdict().getMessage());
             }
+            // Otherwise the load reports what it has done.
+            if (started.verdict().isSetWarning() && settings.conditions().holds()) {
+                terminal.warn(started.verdict().getWarning());
+            }
             OperationId id = started.id();
             terminal.say("started load " + id.id() + " of app '" + settings.app() + "'");
             return Optional.of(new Started(new LoadOfRun(id.appId(), id.id(), writer.run(), start)));

@@ -58,6 +58,7 @@ record LoadWatch(RetryingCluster cluster, LoadSettings settings, RunConsole term
             }
             if (status.isEnded()) {
                 if (status.status() == BulkLoadStatus.BLS_SUCCEED) {
+                    LoadView.reportWrites(status, terminal::say, terminal::warn);
                     return End.SUCCEEDED;
                 }
                 LoadFailure failure = LoadFailure.of(

@@ -4,6 +4,7 @@ import dev.sluice.bulkload.load.KeepWrites;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.client.ClientException;
 import dev.sluice.common.ErrorCode;
+import dev.sluice.common.FormatFeature;
 import dev.sluice.common.time.Clock;
 import dev.sluice.common.view.CountFormat;
 import dev.sluice.shell.session.AppWarnings;
@@ -104,10 +105,13 @@ final class NewAppSettings {
         if (load.mode() == LoadMode.BEHIND) {
             all.put(ALLOW_BEHIND_ENV, "true");
         }
-        load.conditions()
-                .asOf()
-                .ifPresent(time -> all.putIfAbsent(KeepWrites.ENV, Long.toString(historySeconds(time, clock))));
         QueryLoadTargetResponse before = cluster.target();
+        if (!FormatFeature.WRITE_LEDGER.isIn(before.getFormat())) {
+            load.conditions()
+                    .asOf()
+                    .ifPresent(time ->
+                            all.putIfAbsent(KeepWrites.ENV, Long.toString(format10HistorySeconds(time, clock))));
+        }
         int count = replicaCount(before);
         try {
             cluster.call(() -> cluster.admin().createApp(load.app(), partitionCount, count, all, false));
@@ -152,11 +156,14 @@ final class NewAppSettings {
         }
     }
 
-    /** Reaches back to this export, and leaves a day for later ones that are older. */
-    private static long historySeconds(Instant asOf, Clock clock) {
+    /** Before format version 11, the history must reach back to the export even if no client has written. */
+    private static long format10HistorySeconds(Instant asOf, Clock clock) {
         long ageDays =
                 Duration.between(asOf, Instant.ofEpochMilli(clock.wallMs())).toDays();
-        return Math.min(KeepWrites.SECONDS_MAX, Duration.ofDays(ageDays + 2).toSeconds());
+        return Math.min(
+                KeepWrites.SECONDS_MAX,
+                Math.max(
+                        KeepWrites.DEFAULT_SECONDS, Duration.ofDays(ageDays + 2).toSeconds()));
     }
 
     /** The replica count of a new app in a cluster that has enough servers. */

@@ -20,6 +20,8 @@ import dev.sluice.wire.data.MultiGetResponse;
 import dev.sluice.wire.data.MultiPutRequest;
 import dev.sluice.wire.data.MultiRemoveRequest;
 import dev.sluice.wire.data.MultiRemoveResponse;
+import dev.sluice.wire.data.PreviewLoadRequest;
+import dev.sluice.wire.data.PreviewLoadResponse;
 import dev.sluice.wire.data.ReadResponse;
 import dev.sluice.wire.data.ScanRequest;
 import dev.sluice.wire.data.ScanResponse;
@@ -72,6 +74,10 @@ public final class DataRpcs {
     /** Operations on entities of one partition. Servers of 0.5.0 and earlier, and Pegasus, have no handler for it. */
     public static final Rpc<WriteEntitiesRequest, WriteEntitiesResponse> WRITE_ENTITIES =
             new Rpc<>("RPC_RRDB_RRDB_WRITE_ENTITIES", WriteEntitiesRequest::new, WriteEntitiesResponse::new);
+
+    /** The client writes that a staged load keeps in one partition. Servers of 0.6.0 and earlier have no handler for it. */
+    public static final Rpc<PreviewLoadRequest, PreviewLoadResponse> PREVIEW_LOAD =
+            new Rpc<>("RPC_RRDB_RRDB_PREVIEW_LOAD", PreviewLoadRequest::new, PreviewLoadResponse::new);
 
     /** The maximum number of parts in a {@link #GET_ENTITIES} request. */
     public static final int ENTITY_PARTS_MAX = 256;

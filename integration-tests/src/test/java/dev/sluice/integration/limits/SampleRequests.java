@@ -93,6 +93,7 @@ import dev.sluice.wire.data.MultiGetRequest;
 import dev.sluice.wire.data.MultiPutRequest;
 import dev.sluice.wire.data.MultiRemoveRequest;
 import dev.sluice.wire.data.Mutate;
+import dev.sluice.wire.data.PreviewLoadRequest;
 import dev.sluice.wire.data.ScanRequest;
 import dev.sluice.wire.data.UpdateRequest;
 import dev.sluice.wire.data.WriteEntitiesRequest;
@@ -187,6 +188,7 @@ final class SampleRequests {
                 DataRpcs.WRITE_ENTITIES,
                 new WriteEntitiesRequest(
                         List.of(new EntityOperation(EntityOperationType.REMOVE_FIELDS, KEY, List.of(KEY)))));
+        replica(DataRpcs.PREVIEW_LOAD, new PreviewLoadRequest(1, STORED_KEY));
         replica(DataRpcs.GET, STORED_KEY);
         replica(DataRpcs.TTL, STORED_KEY);
         replica(DataRpcs.SORTKEY_COUNT, KEY);

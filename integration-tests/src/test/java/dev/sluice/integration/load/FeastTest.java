@@ -52,7 +52,6 @@ class FeastTest extends LoadCommandFixture {
                     "--app=" + app,
                     "--mode=replace",
                     "--duplicates=refuse",
-                    "--env=replica.keep_writes_seconds=86400",
                     "--root=" + root(),
                     meta(onebox));
             try {

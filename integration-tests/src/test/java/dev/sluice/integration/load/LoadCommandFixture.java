@@ -267,4 +267,8 @@ abstract class LoadCommandFixture {
             throw new UncheckedIOException(e);
         }
     }
+
+    static String[] with(String[] last, String... first) {
+        return Stream.concat(Stream.of(first), Stream.of(last)).toArray(String[]::new);
+    }
 }

@@ -264,27 +264,23 @@ final class ReplaceTest {
         assertThat(firstValues()).containsExactly("old-0", "written", null, null, null, null);
     }
 
-    /** B.31: merged rows are counted separately, and neither the shell nor the API keeps writes at their cost. */
+    /** B.31: merged rows are counted separately, and a rollback drops them only with a flag. */
     @Test
-    void b31OnlyHideWritesHidesMergedRows() throws Exception {
+    void b31OnlyAFlagHidesMergedRows() throws Exception {
         cluster.create(app, 1, Map.of(KEEP_WRITES, "3600"));
         loadAsOf("replace", awaitNextInstant(), "old-", 1);
         loadAsOf("replace", awaitNextInstant(), "new-", 1);
         loadAsOf("merge", awaitNextInstant(), "merged-", 3);
         cluster.put(app, "own", "written");
 
-        assertThat(rollBack("").err())
-                .contains("3 merged rows", "1 row written")
-                .doesNotContain("--keep-writes");
-        assertThat(rollBack("--keep-writes").err()).contains("3 merged rows");
-        AdminClient admin = cluster.client().admin();
-        admin.rollbackBulkLoadKeepingWrites(app, admin.loadHistory(app).get(2).loadId());
-        assertThat(cluster.awaitEnd(app, BulkLoadStatus.BLS_FAILED).hint()).contains("were merged");
+        assertThat(rollBack("").err()).contains("3 merged rows", "1 row written", "--keep-writes", "--hide-writes");
         assertThat(cluster.get(app, LoadCluster.key(2))).isEqualTo("merged-2");
 
-        assertThat(rollBack("--hide-writes").out()).contains("hiding 4 rows");
+        assertThat(rollBack("--discard-writes").out()).contains("hiding 4 rows");
         assertThat(rollBack("").code()).isZero();
-        assertThat(rollBack("--keep-writes").err()).contains("3 merged rows");
+        assertThat(rollBack("--keep-writes").err()).contains("kept 1 client write, and dropped 3 merged rows");
+        assertThat(cluster.get(app, "own")).isEqualTo("written");
+        assertThat(cluster.get(app, LoadCluster.key(2))).isNull();
     }
 
     @Test
@@ -316,11 +312,12 @@ final class ReplaceTest {
         load("old-", ROWS, LoadMode.REPLACE);
         cluster.buildSet(app, PARTITIONS, ROWS, "new-");
         String asOf = Instant.now().minusSeconds(1).toString();
-        // Without a write, the history could begin at the load.
+        // Without a write, the load would need no history.
         cluster.put(app, LoadCluster.key(1), "newer");
-        assertThat(startAsOf("merge", asOf).err()).contains("no write history", KEEP_WRITES);
+        Result merge = startAsOf("merge --watch", asOf);
+        assertThat(merge.code()).isEqualTo(1);
+        assertThat(merge.out() + merge.err()).contains("reaches back only to", "omit --as-of", KEEP_WRITES);
 
-        cluster.client().admin().setAppEnvs(app, Map.of(KEEP_WRITES, "3600"));
         Result refused = startAsOf("replace --watch", asOf);
         assertThat(refused.code()).isEqualTo(1);
         assertThat(refused.out() + refused.err()).containsPattern("reaches back only to 2\\d+-\\d+-\\d+T");

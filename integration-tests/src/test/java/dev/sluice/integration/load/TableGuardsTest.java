@@ -357,8 +357,4 @@ class TableGuardsTest extends LoadCommandFixture {
         }
         return run(onebox, input.endsWith(".csv") ? with(arguments, "--hash-key=id", "--fields=*") : arguments);
     }
-
-    private static String[] with(String[] last, String... first) {
-        return Stream.concat(Stream.of(first), Stream.of(last)).toArray(String[]::new);
-    }
 }

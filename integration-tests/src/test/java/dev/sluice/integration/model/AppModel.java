@@ -114,14 +114,15 @@ final class AppModel {
     }
 
     /**
-     * True if that rollback would hide something, so that it must be refused without {@code --hide-writes}.
+     * True if that rollback would hide something, so that it must be refused without a flag.
      *
      * @param age 1 for the generation that was served before the current one
      */
     boolean wouldHide(int age, boolean keepsWrites) {
         long target = generations.get(age);
-        return !oracle.mergedRowsLackedBy(target).isEmpty()
-                || (!keepsWrites && !oracle.writesLackedBy(target).isEmpty());
+        return !keepsWrites
+                && !(oracle.mergedRowsLackedBy(target).isEmpty()
+                        && oracle.writesLackedBy(target).isEmpty());
     }
 
     /** True if that rollback must not be refused. */

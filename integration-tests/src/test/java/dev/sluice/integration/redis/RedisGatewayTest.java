@@ -290,7 +290,7 @@ final class RedisGatewayTest {
             assertThat(tryLoad("night", "v1", replace, monday)).isEmpty();
             assertThat(run(redis, "HGET night:1 version; HGET night:2 version; EXISTS night:3 night:4"))
                     .isEqualTo("$v1 $gold :0");
-            assertThat(run(redis, "EXPIRE night:1 100")).contains("default_ttl");
+            assertThat(run(redis, "EXPIRE night:1 1000")).isEqualTo(":1");
             assertThat(tryLoad("night", "v2", replace))
                     .as("kept writes still count")
                     .contains("--discard-writes");
@@ -309,8 +309,8 @@ final class RedisGatewayTest {
 
             assertThat(tryLoad("night", "v1", replace, monday)).isEmpty();
             assertThat(run(redis, "EXISTS night:3 night:4"))
-                    .as("an older export after a newer one")
-                    .isEqualTo(":0");
+                    .as("discarded deletes stay discarded")
+                    .isEqualTo(":2");
         }
         client.admin().dropApp("night", 0);
     }
@@ -329,7 +329,8 @@ final class RedisGatewayTest {
                 awaitReportedHistory(app);
                 assertThat(tryLoad(app, "v2", "--mode=replace", asOf)).isEmpty();
 
-                assertThat(expired).contains("default_ttl");
+                assertThat(expired).isEqualTo(":1");
+                assertThat(run(redis, "TTL " + app + ":1")).matches(":[89]\\d\\d");
                 String read = "HGET @:1 version; HGET @:2 version; EXISTS @:3; DEL @:4".replace("@", app);
                 assertThat(run(redis, read)).isEqualTo("$v2 $gold :0 :1");
                 shell("rollback_bulk_load --keep-writes -w -a " + app);

@@ -140,10 +140,6 @@ final class CommitLedger {
     /** @param fromMs null if the publish keeps no writes */
     private void publish(NewerDataOracle<byte[]> oracle, Publish publish, @Nullable Long fromMs) {
         if (publish.mode() == LoadMode.ROLLBACK) {
-            if (fromMs != null
-                    && !oracle.mergedRowsLackedBy(publish.rollbackTo()).isEmpty()) {
-                throw new AssertionError(publish + " keeps writes, but hides merged rows");
-            }
             oracle.rollBack(publish.rollbackTo(), fromMs != null);
             return;
         }

@@ -9,7 +9,7 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.rpc.AdminRpcs;
-import dev.sluice.replica.engine.WriteHistory;
+import dev.sluice.replica.history.WriteHistory;
 import dev.sluice.wire.bulkload.BulkLoadControlType;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.ControlBulkLoadRequest;

@@ -126,6 +126,9 @@ final class ModeledApp {
         });
         puts.forEach((key, value) -> {
             commands.add(List.of("HSET", name() + ":" + key, "value", value.text()));
+            // The pair leaves the row as it is, but every later load must replay it in order.
+            commands.add(List.of("EXPIRE", name() + ":" + key, "3600"));
+            commands.add(List.of("PERSIST", name() + ":" + key));
             oracle.write(key, Value.permanent(value.text()), day);
         });
         cluster.eventually("writes through the gateway").untilAsserted(() -> {

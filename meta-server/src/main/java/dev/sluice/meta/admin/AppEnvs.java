@@ -289,8 +289,8 @@ public final class AppEnvs {
                 integer(0, KeepWrites.SECONDS_MAX)
                         .withSample("86400")
                         .doc(
-                                "How long replicas keep the history of client writes, for loads with --as-of and rollbacks with"
-                                        + " --keep-writes; 0 keeps none. Default: 604800 after Redis writes, else 0."));
+                                "How long replicas keep client writes, for loads with --as-of and rollbacks with --keep-writes. They record"
+                                        + " writes once this is set, or from the first Redis write or load with --as-of. Default: 604800."));
         rules.put(
                 LoadEnvs.MIN_COLUMN_PERCENT,
                 integer(0, 100)

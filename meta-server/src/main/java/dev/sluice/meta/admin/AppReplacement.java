@@ -95,8 +95,9 @@ record AppReplacement(MetaLeader leader, AppCommands apps, PartitionAdmin care, 
             return Decision.reply(new Outcome(later, replaced.id()));
         }
         if (!request.isForce()) {
-            Optional<String> loss = new ReplacementLoss(state, app, replaced)
-                    .find(hold, leader.clock().medianMs())
+            Optional<String> loss = ReplacementLoss.of(
+                            state, app, replaced, leader.clock().medianMs())
+                    .find(ReplacementLoss.LastWrites.of(hold))
                     .or(() -> size.rejection().map(why -> why.message() + ", or " + ReplacementLoss.FORCE));
             if (loss.isPresent()) {
                 return refuse(ErrorCode.ERR_INVALID_STATE, loss.get());
@@ -143,7 +144,8 @@ record AppReplacement(MetaLeader leader, AppCommands apps, PartitionAdmin care, 
         records.add(new AppRenamed(app.id(), replaced.name()));
         records.add(AppEnvsChanged.replacing(app, envs));
         long writesEndMs = FormatFeature.ROW_LINEAGE.isIn(state.format())
-                ? new ReplacementLoss(state, app, replaced).writesEndMs(hold)
+                ? ReplacementLoss.of(state, app, replaced, leader.clock().medianMs())
+                        .writesEndMs(ReplacementLoss.LastWrites.of(hold))
                 : 0;
         records.add(new CheckpointsInherited(app.id(), replaced.id(), writesEndMs));
         return records;

@@ -1,163 +1,180 @@
 package dev.sluice.meta.load;
 
 import dev.sluice.bulkload.load.Export;
-import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.time.ClockTolerance;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.DataTimes;
-import dev.sluice.meta.state.GenerationExports;
-import dev.sluice.meta.state.LoadHistory;
 import dev.sluice.meta.state.LoadedExport;
 import dev.sluice.meta.state.MetaState;
-import dev.sluice.meta.state.PartlyLoaded;
 import dev.sluice.wire.bulkload.ExportCheck;
 import dev.sluice.wire.bulkload.ExportOrder;
 import dev.sluice.wire.bulkload.ExportVerdict;
 import java.time.Instant;
-import java.util.Objects;
-import org.jspecify.annotations.Nullable;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.stream.Stream;
 
-/** Compares the export of a load with the data that its app serves. */
-final class ExportComparison {
-    private ExportComparison() {}
+/**
+ * Compares the export of a load with the data that its app serves.
+ *
+ * @param replaced the app that this one has replaced under its name, if the meta state still has it
+ */
+public record ExportComparison(ServedData served, Optional<ServedData> replaced, long asOfMs, ExportCheck export) {
+    public static ExportComparison of(MetaState state, App app, long asOfMs, ExportCheck export, long nowMs) {
+        Optional<ServedData> replaced = Optional.ofNullable(
+                        state.loadHistoryOf(app.id()).succession())
+                .flatMap(succession -> state.findApp(succession.replacedAppId()))
+                .map(former -> ServedData.of(state, former, nowMs));
+        return new ExportComparison(ServedData.of(state, app, nowMs), replaced, asOfMs, export);
+    }
 
-    static ExportVerdict judge(MetaState state, App app, long asOfMs, ExportCheck export, long nowMs) {
-        boolean ifNewer = export.isIfNewer();
-        LoadHistory history = state.loadHistoryOf(app.id());
-        GenerationExports served = history.servedExports();
-        Export base = served.base();
-        Instant asOf = Instant.ofEpochMilli(asOfMs);
-        boolean repairs =
-                PartlyLoaded.isMarked(app) && base != null && (base.content().isEmpty() || hasSameRows(base, export));
-        if (ifNewer && !repairs && base != null && base.asOfMs() == asOfMs && !hasExpired(state, app, base, nowMs)) {
-            if (hasSameRows(base, export)) {
-                return alreadyServed(app, asOf);
-            }
-            return new ExportVerdict(
-                    ExportOrder.SAME_TIME,
-                    "app '" + app.name() + "' serves an export with the same as-of time " + asOf + ", but with "
-                            + (base.content().isEmpty() ? "unknown" : "different")
-                            + " content: to load a corrected export, omit --if-newer");
-        }
-        DataTimes times = history.dataTimes();
-        LoadedExport restored = times.exportsOf(times.generation()).restored();
-        Export earlier = findUnchanged(times, asOfMs, export, nowMs);
-        // A restored app is as new as its checkpoint, but still serves the older export.
-        if (ifNewer
-                && restored != null
-                && !PartlyLoaded.isMarked(app)
-                && !hasExpired(state, app, restored.export(), nowMs)) {
-            Export kept = restored.export();
-            if (kept.asOfMs() == asOfMs && hasSameRows(kept, export)) {
-                return alreadyServed(app, asOf);
-            }
-            if (kept.equals(earlier)) {
-                Instant keptAsOf = Instant.ofEpochMilli(kept.asOfMs());
-                return alreadyServed(app, keptAsOf).setWarning(describeUnchanged(keptAsOf, asOf));
-            }
-        }
-        String remedy = ifNewer ? "to load it anyway, omit --if-newer" : "--if-newer refuses such a load";
-        // A load's id is its start time, and no export is newer than its load.
-        long loadedMs = history.dataTimes().generation();
-        if (base == null && asOfMs <= loadedMs) {
-            return new ExportVerdict(
-                    ExportOrder.OLDER,
-                    "the export (as of " + asOf + ") may be older than the data that app '" + app.name()
-                            + "' serves, which was loaded at " + Instant.ofEpochMilli(loadedMs)
-                            + " and whose as-of time the meta state has lost: " + remedy);
-        }
-        long newestMs = served.newestMs(nowMs);
-        if (asOfMs >= newestMs) {
-            if (earlier == null) {
-                return new ExportVerdict(ExportOrder.NEWER, "");
-            }
-            Instant earlierAsOf = Instant.ofEpochMilli(earlier.asOfMs());
-            String unchanged = describeUnchanged(earlierAsOf, asOf);
-            return ifNewer && earlier.equals(base) && !repairs && !hasExpired(state, app, earlier, nowMs)
-                    ? alreadyServed(app, earlierAsOf).setWarning(unchanged)
-                    : new ExportVerdict(
-                            ExportOrder.OLDER,
-                            unchanged + "; to load the same rows again, use --as-of " + earlierAsOf
-                                    + " without --if-newer");
-        }
-        // SAME_TIME makes the client ask again with the content.
-        boolean mayBeRestored = ifNewer
+    /** The first requirement that the export does not meet decides. */
+    public ExportVerdict judge() {
+        return findServed()
+                .or(this::findOtherContentOfSameTime)
+                .or(this::findUnknownAge)
+                .or(this::findNewerData)
+                .or(this::findUnchangedInput)
+                .or(this::findWithdrawn)
+                .orElseGet(() -> new ExportVerdict(ExportOrder.NEWER, ""));
+    }
+
+    /** True if the verdict may change with the content. A client computes that only on request, because it must read the whole input. */
+    boolean wantsContent() {
+        long oldestServedMs = Stream.concat(served.base().stream(), served.restoredExport().stream())
+                .mapToLong(Export::asOfMs)
+                .min()
+                .orElse(0);
+        // A load's id is its start time.
+        return export.isIfNewer()
                 && export.getContent().isEmpty()
-                && restored != null
-                && restored.export().asOfMs() <= asOfMs;
-        return new ExportVerdict(
-                mayBeRestored ? ExportOrder.SAME_TIME : ExportOrder.OLDER,
-                "the export (as of " + asOf + ") is older than the data that app '" + app.name() + "' serves (as of "
-                        + Instant.ofEpochMilli(newestMs) + "): "
-                        + remedy);
+                && asOfMs >= oldestServedMs
+                && everLoaded()
+                        .anyMatch(known ->
+                                known.export().asOfMs() >= asOfMs || known.loadId() >= export.getWrittenAtMs());
     }
 
-    /** The served export has superseded the writes before it, so an earlier as-of time no longer protects their keys. */
-    static ExportVerdict judgeMerge(MetaState state, App app, long asOfMs) {
-        Export base = state.loadHistoryOf(app.id()).servedExports().base();
-        if (base == null || asOfMs >= base.asOfMs()) {
-            return new ExportVerdict();
-        }
-        return new ExportVerdict(
-                ExportOrder.OLDER,
-                "the set (as of " + Instant.ofEpochMilli(asOfMs) + ") is older than the export that app '" + app.name()
-                        + "' serves (as of " + Instant.ofEpochMilli(base.asOfMs())
-                        + "), so the merge may overwrite newer values, including those that clients wrote before that export");
+    /** A restored app is as new as its checkpoint, but still serves the export in it. */
+    private Optional<ExportVerdict> findServed() {
+        Optional<Export> unchanged = findUnchanged();
+        return Stream.concat(served.base().stream(), served.restoredExport().stream())
+                .filter(known -> export.isIfNewer() && !served.isPartlyLoaded() && served.isFresh(known))
+                .filter(known ->
+                        (known.asOfMs() == asOfMs && hasSameRows(known)) || unchanged.equals(Optional.of(known)))
+                .findFirst()
+                .map(known -> new ExportVerdict(
+                                ExportOrder.SERVED,
+                                describeApp() + " already serves this export (as of " + at(known.asOfMs())
+                                        + "), so nothing is loaded")
+                        .setWarning(known.asOfMs() == asOfMs ? null : describeUnchanged(known)));
     }
 
-    private static String describeUnchanged(Instant earlierAsOf, Instant asOf) {
-        return "the input has not changed since it was loaded as of " + earlierAsOf
-                + ", so it is not the export as of " + asOf
-                + ". If the job that writes it is late, run this command again after that job";
+    /** An export may repair a partly loaded app, unless it is known to be another one. */
+    private Optional<ExportVerdict> findOtherContentOfSameTime() {
+        return served.base()
+                .filter(base ->
+                        export.isIfNewer() && base.asOfMs() == asOfMs && served.isFresh(base) && !hasSameRows(base))
+                .filter(base -> !served.isPartlyLoaded() || !base.content().isEmpty())
+                .map(base -> new ExportVerdict(
+                        ExportOrder.SAME_TIME,
+                        describeApp() + " serves an export with the same as-of time " + at(asOfMs) + ", but with "
+                                + (base.content().isEmpty() ? "unknown" : "different")
+                                + " content: to load a corrected export, omit --if-newer"));
     }
 
-    private static ExportVerdict alreadyServed(App app, Instant asOf) {
-        return new ExportVerdict(
-                ExportOrder.SERVED,
-                "app '" + app.name() + "' already serves this export (as of " + asOf + "), so nothing is loaded");
+    /** A generation's id is the start time of its load, and no export is newer than its load. */
+    private Optional<ExportVerdict> findUnknownAge() {
+        return served.base().isEmpty() && asOfMs <= served.generation()
+                ? older("may be older than the data that " + describeApp() + " serves, which was loaded at "
+                        + at(served.generation()) + " and whose as-of time the meta state has lost")
+                : Optional.empty();
     }
 
-    private static boolean hasSameRows(Export loaded, ExportCheck export) {
+    private Optional<ExportVerdict> findNewerData() {
+        return asOfMs < served.newestMs()
+                ? older("is older than the data that " + describeApp() + " serves (as of " + at(served.newestMs())
+                        + ")")
+                : Optional.empty();
+    }
+
+    /** Loading the same input under a later time would undo the writes in between. */
+    private Optional<ExportVerdict> findUnchangedInput() {
+        return findUnchanged()
+                .map(earlier -> new ExportVerdict(
+                        ExportOrder.OLDER,
+                        describeUnchanged(earlier) + "; to load the same rows again, use --as-of "
+                                + at(earlier.asOfMs())
+                                + " without --if-newer, or touch the files if they are a new export"));
+    }
+
+    /** An export that is not older than the served data, and yet no longer served, was taken back on purpose. */
+    private Optional<ExportVerdict> findWithdrawn() {
+        boolean isRepair = served.history().dataTimes().served().anyMatch(known -> hasSameRows(known.export()));
+        return everLoaded()
+                .filter(known -> !isRepair && known.export().asOfMs() >= asOfMs && hasSameRows(known.export()))
+                .findFirst()
+                .flatMap(known -> older("was loaded by load " + known.loadId() + ", and then rolled back or replaced"));
+    }
+
+    private Stream<LoadedExport> everLoaded() {
+        return Stream.concat(served.everLoaded(), replaced.stream().flatMap(ServedData::everLoaded));
+    }
+
+    /** Finds a load of the same input under an earlier as-of time, preferring the served one. */
+    private Optional<Export> findUnchanged() {
+        long writtenMs =
+                ClockTolerance.isInFuture(export.getWrittenAtMs(), served.nowMs()) ? 0 : export.getWrittenAtMs();
+        // A file that precedes its as-of time may only seem to follow the load, because its store has another clock.
+        long surelyWrittenMs = writtenMs >= asOfMs ? writtenMs : writtenMs - ClockTolerance.MS;
+        // Without a file time, the rows of a superseded generation may have returned on purpose, as in a table's
+        // RESTORE.
+        DataTimes times = served.history().dataTimes();
+        Stream<LoadedExport> others =
+                times.byGeneration().tailMap(writtenMs == 0 ? served.generation() : 0).keySet().stream()
+                        .sorted(Comparator.reverseOrder())
+                        .flatMap(times::loadedInto);
+        return Stream.concat(times.served(), others)
+                .filter(load -> load.loadId() >= surelyWrittenMs)
+                .map(LoadedExport::export)
+                .filter(known -> known.asOfMs() < asOfMs && hasSameRows(known))
+                .findFirst();
+    }
+
+    private boolean hasSameRows(Export loaded) {
         return !loaded.content().isEmpty()
                 && (loaded.content().equals(export.getContent())
                         || (export.isSetAliases() && export.getAliases().contains(loaded.content())));
     }
 
-    /** Finds a load of the same input under an earlier as-of time, preferring the served one. Repeating it would undo the writes in between. */
-    private static @Nullable Export findUnchanged(DataTimes times, long asOfMs, ExportCheck export, long nowMs) {
-        long writtenMs = ClockTolerance.isInFuture(export.getWrittenAtMs(), nowMs) ? 0 : export.getWrittenAtMs();
-        // A file that precedes its as-of time may only seem to follow the load, because its store has another clock.
-        long surelyWrittenMs = writtenMs >= asOfMs ? writtenMs : writtenMs - ClockTolerance.MS;
-        // Without a file time, the rows of a superseded generation may have returned on purpose, as in a table's
-        // RESTORE.
-        long firstGeneration = writtenMs == 0 ? times.generation() : 0;
-        Export found = null;
-        for (long generation : times.byGeneration().tailMap(firstGeneration).keySet()) {
-            Export loaded = times.loadedInto(generation)
-                    .filter(load -> load.loadId() >= surelyWrittenMs)
-                    .map(LoadedExport::export)
-                    .filter(known -> known.asOfMs() < asOfMs && hasSameRows(known, export))
-                    .findFirst()
-                    .orElse(null);
-            if (loaded != null) {
-                if (generation == times.generation()) {
-                    return loaded;
-                }
-                found = loaded;
-            }
-        }
-        return found;
+    /** Warns of a merge that is older than the served export. */
+    static ExportVerdict judgeMerge(ServedData served, long asOfMs) {
+        return served.base()
+                .filter(base -> asOfMs < base.asOfMs())
+                .map(base -> new ExportVerdict(
+                        ExportOrder.OLDER,
+                        "the set (as of " + at(asOfMs) + ") is older than the export that app '"
+                                + served.app().name() + "' serves (as of " + at(base.asOfMs())
+                                + "), so the merge may overwrite newer values"))
+                .orElseGet(ExportVerdict::new);
     }
 
-    /** Only the count of live rows covers finished sets, layers and deletes, but a merge raises it. */
-    private static boolean hasExpired(MetaState state, App app, Export export, long nowMs) {
-        long now = Integer.toUnsignedLong(StoredValue.expiryNow(nowMs));
-        return (export.expiresAtMs() != 0 && export.expiresAtMs() <= nowMs)
-                || state.loads()
-                        .sizesOf(app.id())
-                        .baseline()
-                        .filter(size -> !Objects.equals(size.rows(), 0L)
-                                && Objects.equals(size.liveAt(now).rows(), 0L))
-                        .isPresent();
+    private Optional<ExportVerdict> older(String why) {
+        String remedy = export.isIfNewer() ? "to load it anyway, omit --if-newer" : "--if-newer refuses such a load";
+        return Optional.of(
+                new ExportVerdict(ExportOrder.OLDER, "the export (as of " + at(asOfMs) + ") " + why + ": " + remedy));
+    }
+
+    private String describeUnchanged(Export earlier) {
+        return "the input has not changed since it was loaded as of " + at(earlier.asOfMs())
+                + ", so it is not the export as of " + at(asOfMs)
+                + ". If the job that writes it is late, run this command again after that job";
+    }
+
+    private String describeApp() {
+        return "app '" + served.app().name() + "'";
+    }
+
+    private static Instant at(long timeMs) {
+        return Instant.ofEpochMilli(timeMs);
     }
 }

@@ -51,7 +51,7 @@ public final class LoadDriver implements StateListener, AutoCloseable {
     private final ManifestPinning pinning;
     private final LoadDecisions decisions;
     private final SizeRecheck sizeRecheck;
-    private final HistoryReach historyReach = new HistoryReach();
+    private final WriteReports writeReports = new WriteReports();
     private final PublishTurnsDriver turns;
     private final HoldDriver holds;
     private final Map<Integer, LoadReports> reports = new HashMap<>();
@@ -111,13 +111,10 @@ public final class LoadDriver implements StateListener, AutoCloseable {
     public void onReport(HostPort node, ReplicaReport report) {
         PartitionLoadReport loadReport = report.getLoad();
         Gpid gpid = Wire.gpid(report.getGpid());
-        if (report.isSetHistorySinceMs()) {
-            historyReach.onReport(leader.state(), gpid.appId(), report.getHistorySinceMs());
-        }
         AppLoad load = leader.state().loads().find(gpid.appId()).orElse(null);
         Partition partition = leader.state().findPartition(gpid).orElse(null);
         if (partition != null && node.equals(partition.primary())) {
-            historyReach.onPrimaryReport(leader.state(), gpid, report);
+            writeReports.onPrimaryReport(leader.state(), gpid, report);
         }
         if (!decisions.isLeading() || loadReport == null || load == null || partition == null) {
             return;
@@ -280,7 +277,7 @@ public final class LoadDriver implements StateListener, AutoCloseable {
         return faults;
     }
 
-    HistoryReach historyReach() {
-        return historyReach;
+    WriteReports writeReports() {
+        return writeReports;
     }
 }

@@ -32,12 +32,14 @@ import dev.sluice.meta.state.MetaRecord;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.wire.bulkload.ApprovedLoad;
 import dev.sluice.wire.bulkload.BulkLoadControlType;
+import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.ClearBulkLoadStateRequest;
 import dev.sluice.wire.bulkload.ClearBulkLoadStateResponse;
 import dev.sluice.wire.bulkload.ControlBulkLoadRequest;
 import dev.sluice.wire.bulkload.ControlBulkLoadResponse;
 import dev.sluice.wire.bulkload.ExportOrder;
 import dev.sluice.wire.bulkload.ExportVerdict;
+import dev.sluice.wire.bulkload.LoadDetails;
 import dev.sluice.wire.bulkload.PartitionBulkLoadState;
 import dev.sluice.wire.bulkload.PublishBulkLoadRequest;
 import dev.sluice.wire.bulkload.PublishBulkLoadResponse;
@@ -188,20 +190,19 @@ public final class LoadHandlers {
                 if (verdict.getOrder() == ExportOrder.SERVED) {
                     return Decision.reply(served(verdict));
                 }
-                LoadPlan plan = driver.historyReach()
-                        .requireReached(state, check.plan(state, wallMs, found.source(), options))
+                LoadPlan plan = requireWrites(state, check, check.plan(state, wallMs, found.source(), options), verdict)
                         .confinedTo(found.allowedSets(), state.format());
                 StartBulkLoadResponse reply =
                         started(ErrorCode.ERR_OK, "").setAppId(plan.appId()).setLoadId(plan.loadId());
                 if (plan.conditionsOrNone().minSizePercent() > 0) {
                     reply.setSizeGuarded(true);
                 }
-                if (verdict.getOrder() != ExportOrder.NEWER) {
+                if (verdict.getOrder() != ExportOrder.NEWER || verdict.isSetWarning()) {
                     reply.setVerdict(verdict);
                 }
                 LoadOrigin origin = check.origin(state, caller.who(), found, nowMs);
                 List<MetaRecord> records = new ArrayList<>();
-                HistoryReach.findEnvToSet(state, plan).ifPresent(records::add);
+                WriteRequirements.findEnvToSet(state, plan).ifPresent(records::add);
                 records.addAll(driver.faults()
                         .propose(reply, List.of(LoadStarted.of(state, plan, origin)))
                         .records());
@@ -210,6 +211,18 @@ public final class LoadHandlers {
                 return Decision.reply(refused(e));
             }
         });
+    }
+
+    /** Returns the plan if it meets the {@link WriteRequirements}, and adds their warning to the verdict. */
+    private LoadPlan requireWrites(MetaState state, LoadStartCheck check, LoadPlan plan, ExportVerdict verdict)
+            throws Refusal {
+        WriteRequirements requirements = driver.writeReports()
+                .requirementsOf(
+                        state, state.requireApp(plan.appId()), leader.clock().medianMs());
+        requirements
+                .findWarning(check.mode(), plan.conditionsOrNone().keepFrom())
+                .ifPresent(verdict::setWarning);
+        return requirements.require(plan);
     }
 
     /** A dry run: performs all checks that need no download, and commits nothing. */
@@ -226,8 +239,7 @@ public final class LoadHandlers {
                     return;
                 }
                 load = AppLoad.start(
-                        driver.historyReach()
-                                .requireReached(state, check.plan(state, loop.wallMs(), found.source(), options)),
+                        requireWrites(state, check, check.plan(state, loop.wallMs(), found.source(), options), verdict),
                         LoadStarted.partitions(state, check.app().id()));
             } catch (Refusal e) {
                 answer.complete(refused(e));
@@ -349,7 +361,7 @@ public final class LoadHandlers {
         }
         return state.loads()
                 .find(app.id())
-                .map(load -> withHold(state, load, query.of(load, driver.reportsOf(load)))
+                .map(load -> withWrites(app, load, withHold(state, load, query.of(load, driver.reportsOf(load))))
                         .setLoadId(load.loadId()))
                 .orElseGet(() -> query.withoutLoad(app.partitionCount()))
                 .setAppId(app.id());
@@ -363,6 +375,14 @@ public final class LoadHandlers {
                     .map(App::name);
             reply.getDetails().getWaiting().replaceAll((index, why) -> SlotObstacle.withNames(why, names));
             reply.setHintMsg(SlotObstacle.withNames(reply.getHintMsg(), names));
+        }
+        return reply;
+    }
+
+    private QueryBulkLoadResponse withWrites(App app, AppLoad load, QueryBulkLoadResponse reply) {
+        if (load.phase().status() == BulkLoadStatus.BLS_SUCCEED) {
+            reply.setDetails(reply.isSetDetails() ? reply.getDetails() : new LoadDetails());
+            driver.writeReports().addOutcome(app, load.plan(), reply.getDetails());
         }
         return reply;
     }

@@ -180,6 +180,10 @@ final class LoadStartCheck {
         }
     }
 
+    LoadMode mode() {
+        return mode;
+    }
+
     /** True if nothing is to be committed. */
     boolean isDryRun() {
         return request.isDryRun();
@@ -233,7 +237,7 @@ final class LoadStartCheck {
                 throw new Refusal(ErrorCode.ERR_INVALID_PARAMETERS, "--if-newer requires --mode replace and --as-of");
             }
             return mode == LoadMode.MERGE && request.isSetAsOfMs()
-                    ? ExportComparison.judgeMerge(state, now, request.getAsOfMs())
+                    ? ExportComparison.judgeMerge(ServedData.of(state, now, nowMs), request.getAsOfMs())
                     : new ExportVerdict();
         }
         if (ifNewer && !FormatFeature.EXPORTS.isIn(state.format())) {
@@ -242,8 +246,13 @@ final class LoadStartCheck {
                     "--if-newer needs format version " + FormatFeature.EXPORTS.since() + ", but the cluster writes "
                             + state.format() + ": finish the upgrade (see cluster_info)");
         }
-        ExportVerdict verdict = ExportComparison.judge(
-                state, now, request.getAsOfMs(), exportCheck().deepCopy().setContent(content(found)), nowMs);
+        ExportVerdict verdict = ExportComparison.of(
+                        state,
+                        now,
+                        request.getAsOfMs(),
+                        exportCheck().deepCopy().setContent(content(found)),
+                        nowMs)
+                .judge();
         if (ifNewer && (verdict.getOrder() == ExportOrder.OLDER || verdict.getOrder() == ExportOrder.SAME_TIME)) {
             throw new Refusal(ErrorCode.ERR_VERSION_OUTDATED, verdict.getMessage());
         }
@@ -289,7 +298,7 @@ final class LoadStartCheck {
     /** The conditions that the request asks for; null if there are none. */
     private @Nullable PublishConditions conditions(MetaState state, long wallMs) throws Refusal {
         PublishConditions conditions = new PublishConditions(
-                minSizePercent(), request.isHold(), HistoryReach.keepFromMs(request, mode, wallMs, state.format()));
+                minSizePercent(), request.isHold(), WriteRequirements.keepFrom(request, mode, wallMs, state.format()));
         if (conditions.equals(PublishConditions.NONE)) {
             return null;
         }
@@ -322,7 +331,7 @@ final class LoadStartCheck {
     }
 
     /** The requested mode. Pegasus' tools set the ingest-behind flag instead. */
-    private static LoadMode mode(StartBulkLoadRequest request) throws Refusal {
+    static LoadMode mode(StartBulkLoadRequest request) throws Refusal {
         LoadMode mode = request.isSetMode()
                 ? LoadMode.findByValue(request.getMode())
                 : request.isIngestBehind() ? LoadMode.BEHIND : LoadMode.MERGE;

@@ -22,14 +22,17 @@ import dev.sluice.meta.access.StoreRoots;
 import dev.sluice.meta.leader.LeaderGate;
 import dev.sluice.meta.leader.MetaLeader;
 import dev.sluice.meta.state.App;
+import dev.sluice.meta.state.DataTimes;
 import dev.sluice.meta.state.LoadHistory;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.PartlyLoaded;
 import dev.sluice.meta.state.RecordedLoad;
+import dev.sluice.wire.bulkload.ExportOrder;
 import dev.sluice.wire.bulkload.ExportVerdict;
 import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.bulkload.QueryLoadTargetRequest;
 import dev.sluice.wire.bulkload.QueryLoadTargetResponse;
+import dev.sluice.wire.bulkload.StartBulkLoadRequest;
 import dev.sluice.wire.bulkload.StoreDirectory;
 import dev.sluice.wire.bulkload.TargetLoad;
 import java.util.ArrayList;
@@ -90,11 +93,16 @@ public record LoadTargetHandler(
                     .map(App::name)
                     .toList());
         }
-        if (request.isSetExportCheck()) {
-            state.findApp(request.getAppName())
-                    .filter(app -> !isAboutToChange(state, app))
-                    .ifPresent(app -> target.setVerdict(judge(state, app, request)));
-        }
+        state.findApp(request.getAppName())
+                .filter(app -> !isAboutToChange(state, app))
+                .ifPresent(app -> {
+                    if (request.isSetExportCheck()) {
+                        target.setVerdict(judge(state, app, request));
+                    }
+                    if (request.isSetStart()) {
+                        findWritesRefusal(state, app, request.getStart()).ifPresent(target::setWritesRefusal);
+                    }
+                });
         if (request.isWantsColumns() && target.getAppId() != 0) {
             return addColumns(state, target);
         }
@@ -155,7 +163,8 @@ public record LoadTargetHandler(
         String path = load.plan().source().location().directory();
         return target.setDirectory(new StoreDirectory(
                         stores.require(provider).describe(path), provider, path, stores.argsForClients(provider)))
-                .setHeldAsOfMs(Math.max(0, load.plan().conditionsOrNone().keepFromMs()))
+                .setHeldAsOfMs(
+                        load.plan().conditionsOrNone().keepFrom().asOfMs().orElse(0))
                 .setHeldContent(Export.contentOf(load.partitions().stream()
                         .map(partition ->
                                 Objects.requireNonNull(partition.pin()).digest())
@@ -171,12 +180,32 @@ public record LoadTargetHandler(
     }
 
     private ExportVerdict judge(MetaState state, App app, QueryLoadTargetRequest request) {
-        return ExportComparison.judge(
+        ExportComparison comparison = ExportComparison.of(
                 state,
                 app,
                 request.getAsOfMs(),
                 request.getExportCheck(),
                 leader.clock().medianMs());
+        ExportVerdict verdict = comparison.judge().setWantsContent(comparison.wantsContent());
+        // Tools up to 0.6.0 send the content only after this answer.
+        return verdict.isWantsContent() && verdict.getOrder() == ExportOrder.OLDER
+                ? verdict.setOrder(ExportOrder.SAME_TIME)
+                : verdict;
+    }
+
+    private Optional<String> findWritesRefusal(MetaState state, App app, StartBulkLoadRequest start) {
+        long nowMs = leader.clock().medianMs();
+        try {
+            LoadMode mode = LoadStartCheck.mode(start);
+            return driver.writeReports()
+                    .requirementsOf(state, app, nowMs)
+                    .findRefusal(
+                            mode,
+                            WriteRequirements.keepFrom(start, mode, nowMs, state.format()),
+                            start.getRollbackTo());
+        } catch (LoadStartCheck.Refusal e) {
+            return Optional.of(String.valueOf(e.getMessage()));
+        }
     }
 
     private StoreDirectory locate(MetaState state, Permissions client, QueryLoadTargetRequest request)
@@ -266,17 +295,29 @@ public record LoadTargetHandler(
                 .ifPresent(app -> target.setAppId(app.id())
                         .setPartitionCount(app.partitionCount())
                         .setAllowsBehind("true".equals(app.envs().get(LoadStartCheck.ALLOW_BEHIND_ENV)))
-                        .setKeepsWrites(driver.historyReach().keepsWrites(state, app))
-                        .setHasGuardedWrites(driver.historyReach().hasGuardedWrites(state, app.id()))
+                        .setKeepsWrites(true)
                         .setReplicaCount(app.maxReplicaCount())
                         .setLoadedFields(state.loads().sizesOf(app.id()).loadedFields())
                         .setDifferingEnvs(differing(envs, app))
                         .setLoadsAreOutdated(PartlyLoaded.isMarked(app) || hasMissedLoad(state.loadHistoryOf(app.id())))
                         .setLoads(loads(state, app)));
+        state.findApp(name).ifPresent(app -> addServedData(state, app, target));
         state.findApp(name)
                 .ifPresent(app -> LoadEnvs.minSizePercent(app.envs())
                         .ifPresent(percent -> target.setMinSizePercent((int) percent)));
         return target;
+    }
+
+    private void addServedData(MetaState state, App app, QueryLoadTargetResponse target) {
+        WriteRequirements writes =
+                driver.writeReports().requirementsOf(state, app, leader.clock().medianMs());
+        DataTimes times = writes.served().history().dataTimes();
+        target.setHasGuardedWrites(writes.hasGuardedWrites())
+                .setOldestAsOfMs(writes.served().oldestAsOfMs());
+        for (long generation : times.byGeneration().keySet()) {
+            Optional.ofNullable(times.exportsOf(generation).base())
+                    .ifPresent(base -> target.putToExportTimesMs(generation, base.asOfMs()));
+        }
     }
 
     private static boolean hasMissedLoad(LoadHistory history) {

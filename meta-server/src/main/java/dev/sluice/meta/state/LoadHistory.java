@@ -117,13 +117,15 @@ public record LoadHistory(
         return dataTimes.exportsOf(dataTimes.generation()).hasGuardedWrites();
     }
 
-    /** The last time at which a load may have brought writes from an app checkpoint or a replaced app; 0 for never. */
+    /** No write that a load has brought from an app checkpoint or a replaced app is later; 0 if there is none. */
     public long lastImportOfWritesMs() {
         // A load's id is its start time.
         long forgotten = loads.size() == LOADS_MAX ? loads.get(LOADS_MAX - 1).loadId() : 0;
         return loads.stream()
                 .filter(load -> load.origin().readsCheckpoint())
-                .mapToLong(RecordedLoad::loadId)
+                .mapToLong(load -> load.origin().isRestore()
+                        ? load.loadId()
+                        : load.origin().dataAtMs())
                 .reduce(Math.max(forgotten, succession == null ? 0 : succession.lastLoadId()), Math::max);
     }
 
@@ -170,8 +172,11 @@ public record LoadHistory(
         }
         return servedLoads().stream()
                 .filter(load -> load.origin().readsCheckpoint())
-                .mapToLong(load -> load.origin().dataAtMs())
-                .reduce(app.createdMs(), Math::max);
+                .mapToLong(load -> load.origin().isRestore()
+                        ? Math.max(app.createdMs(), load.origin().dataAtMs())
+                        : load.origin().dataAtMs())
+                .max()
+                .orElse(app.createdMs());
     }
 
     LoadHistory replacing(LoadHistory replaced, long writesEndMs) {

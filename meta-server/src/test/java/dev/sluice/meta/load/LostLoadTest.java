@@ -41,8 +41,9 @@ final class LostLoadTest extends LoadLeaderFixture {
     }
 
     private ExportOrder judge(long asOfMs) {
-        return ExportComparison.judge(
+        return ExportComparison.of(
                         leader.state(), leader.state().requireApp(1), asOfMs, new ExportCheck().setIfNewer(true), 9_000)
+                .judge()
                 .getOrder();
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.bulkload.load.Export;
+import dev.sluice.bulkload.load.KeepFrom;
 import dev.sluice.bulkload.load.LoadError;
 import dev.sluice.bulkload.load.LoadPlan;
 import dev.sluice.bulkload.load.LoadSource;
@@ -186,7 +187,7 @@ class JournalEntryTest {
                     2,
                     0,
                     9800,
-                    new PublishConditions(0, false, 9750),
+                    new PublishConditions(0, false, KeepFrom.asOf(9750)),
                     null)),
             new NodeRecord.NodeRackSet(N1, "r1"),
             new NodeRecord.NodeDrainSet(N1, true),
@@ -459,7 +460,7 @@ class JournalEntryTest {
                                                     || record.toString().contains("isCanceled=true")
                                                     || record.toString().contains("MinReplicaCountSet")
                                                     || record.toString().contains("loadId=9500")
-                                                    || record.toString().contains("keepFromMs=9750")
+                                                    || record.toString().contains("encoded=9750")
                                                     || record.toString().contains("allowedSets=[")
                                                     || name.equals("NodeRackSet")
                                                     || name.equals("NodeDrainSet")

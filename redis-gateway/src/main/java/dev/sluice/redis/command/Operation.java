@@ -69,10 +69,13 @@ final class Operation {
             case NOT_FINITE -> "ERR increment would produce NaN or Infinity";
             case OVERFLOW -> "ERR increment or decrement would overflow";
             case WOULD_KEEP_LOADED_ROWS ->
-                "ERR " + app + " has a write history, so changing the expiry of a hash or a loaded string would make"
-                        + " its values win over the next export: set the app env default_ttl, and load the rows with a TTL";
+                "ERR " + app
+                        + " has a write history, so changing the expiry of a hash or a loaded string needs format version 11:"
+                        + " finish the cluster's upgrade (see cluster_info), and any load that began before it";
             case HAS_DEFAULT_TTL ->
-                "ERR " + app + " has the env default_ttl, so every written row expires: remove the env first";
+                "ERR " + app
+                        + " has the env default_ttl, so removing an expiry needs format version 11: finish the cluster's upgrade"
+                        + " (see cluster_info)";
         };
     }
 }

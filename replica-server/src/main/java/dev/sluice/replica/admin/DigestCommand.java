@@ -11,7 +11,7 @@ import dev.sluice.replica.engine.EngineDigest;
 import dev.sluice.replica.engine.EngineReader;
 import dev.sluice.replica.engine.EngineSnapshot;
 import dev.sluice.replica.engine.EngineStatus;
-import dev.sluice.replica.engine.WriteHistory;
+import dev.sluice.replica.history.WriteHistory;
 import dev.sluice.replica.lifecycle.Replicas;
 import java.util.List;
 

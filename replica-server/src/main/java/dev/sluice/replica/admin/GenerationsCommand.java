@@ -5,9 +5,9 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.replica.driver.Replica;
 import dev.sluice.replica.engine.EngineStatus;
-import dev.sluice.replica.engine.EngineStatus.GenerationInfo;
-import dev.sluice.replica.engine.RollbackCheck;
-import dev.sluice.replica.engine.ServingOrder;
+import dev.sluice.replica.history.GenerationInfo;
+import dev.sluice.replica.history.RollbackCheck;
+import dev.sluice.replica.history.ServingOrder;
 import dev.sluice.replica.lifecycle.Replicas;
 import java.util.List;
 
@@ -33,13 +33,16 @@ record GenerationsCommand(Replicas replicas) {
                 ObjectNode one = answer.addObject();
                 one.put("gpid", replica.gpid().toString());
                 one.put("role", replica.view().role().name());
+                if (replica.view().isPrimary() && replica.oldestAsOfMs() != Long.MAX_VALUE) {
+                    one.put("oldest_as_of_ms", replica.oldestAsOfMs());
+                }
                 ArrayNode kept = one.putArray("generations");
                 EngineStatus engine = replica.engine();
                 List<GenerationInfo> generations = engine.generations();
                 ServingOrder order = engine.servingOrder();
                 for (GenerationInfo each : generations) {
                     if (order.wasServed(each.id())) {
-                        RollbackCheck rollback = RollbackCheck.of(engine, each.id());
+                        RollbackCheck rollback = RollbackCheck.of(engine, each.id(), replica.format());
                         kept.addObject()
                                 .put("id", each.id())
                                 .put("current", each.isCurrent())
@@ -48,6 +51,7 @@ record GenerationsCommand(Replicas replicas) {
                                 .put("empty", engine.isEmptyGeneration(each.id()))
                                 .put("lacks_writes", rollback.writes())
                                 .put("lacks_merged_rows", rollback.mergedRows())
+                                .put("lacks_discarded_writes", rollback.lacksDiscardedWrites())
                                 .put("can_keep_writes", rollback.refusal() == null);
                     }
                 }

@@ -2,7 +2,6 @@ package dev.sluice.replica.atomic;
 
 import static dev.sluice.common.rpc.EntityOperations.has;
 
-import dev.sluice.bulkload.load.KeepWrites.History;
 import dev.sluice.bulkload.rows.EntityTombstone;
 import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.common.data.StoredKey;
@@ -10,6 +9,8 @@ import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.data.ValueFormat;
 import dev.sluice.common.rpc.EntityOperations;
 import dev.sluice.replica.atomic.EntityRows.Live;
+import dev.sluice.replica.history.EntityExpiry;
+import dev.sluice.replica.mutation.Change.RowChange;
 import dev.sluice.wire.Blob;
 import dev.sluice.wire.data.EntityOperation;
 import dev.sluice.wire.data.EntityOperationResult;
@@ -25,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * Gives entity operations the meaning of their Redis commands. An entity has the expiry of its first row. Other writers may have given it
  * both a string and fields; it then accepts the operations of both types.
  */
-record EntityEvaluation(EntityRows rows, TableValueCodec values, History history, long wallMs) {
+record EntityEvaluation(
+        EntityRows rows, TableValueCodec values, @Nullable Format10Expiry format10, long wallMs) {
     private static final byte[] EMPTY = {};
     private static final long EXPIRY_MAX = 0xffff_ffffL;
     private static final long TIME_MS_MAX = 1000 * (StoredValue.EXPIRY_EPOCH_UNIX_SECONDS + EXPIRY_MAX);
@@ -59,10 +61,14 @@ record EntityEvaluation(EntityRows rows, TableValueCodec values, History history
             if (isHash) {
                 delete(entity);
             }
-            int kept = first != null && has(operation, EntityOperations.KEEPS_EXPIRY)
-                    ? expiryOf(first)
-                    : StoredValue.NEVER;
-            put(entity, argument(operation, 0), operation.getNumber() == 0 ? kept : expiryAt(timeMs(operation)));
+            if (first != null && operation.getNumber() == 0 && has(operation, EntityOperations.KEEPS_EXPIRY)) {
+                putInheriting(entity, argument(operation, 0), first.value());
+            } else {
+                put(
+                        entity,
+                        argument(operation, 0),
+                        operation.getNumber() == 0 ? StoredValue.NEVER : expiryAt(timeMs(operation)));
+            }
         }
         return first != null && returnsOld ? result(passes).setRows(List.of(returned(first, true))) : result(passes);
     }
@@ -80,21 +86,26 @@ record EntityEvaluation(EntityRows rows, TableValueCodec values, History history
                 }
             }
             if (old == null || !has(operation, EntityOperations.IF_ABSENT)) {
-                put(key, argument(operation, i + 1), expiryOfField(old, first));
+                putInheriting(key, argument(operation, i + 1), old == null && first != null ? first.value() : old);
             }
         }
         return new EntityOperationResult(added);
     }
 
-    /** A new field must not outlive its entity. Where {@code default_ttl} stands in for {@code EXPIRE}, each write renews its field. */
-    private int expiryOfField(byte @Nullable [] old, @Nullable Live first) {
-        if (history == History.ALWAYS && values.defaultTtlSeconds() > 0) {
-            return StoredValue.NEVER;
+    /** Writes a row that lives as long as its entity, and returns it. {@code source} is a row of the entity; null if the entity is new. */
+    private byte[] putInheriting(byte[] key, byte[] value, byte @Nullable [] source) {
+        int expiry = source == null ? values.defaultExpiry(wallMs) : values.expireTsSeconds(source);
+        byte[] stored;
+        if (format10 != null) {
+            boolean isRenewed = format10.renewsFields(values) && StoredKey.sortKey(key).length > 0;
+            stored = values.stored(isRenewed ? StoredValue.NEVER : expiry, value, wallMs);
+        } else {
+            long timetag = EntityExpiry.inheritedTimetag(
+                    source == null ? 0 : values.format().timetag(source), value);
+            stored = values.format().of(expiry, timetag, value);
         }
-        if (old != null) {
-            return values.expireTsSeconds(old);
-        }
-        return first == null ? StoredValue.NEVER : expiryOf(first);
+        rows.write(key, stored);
+        return stored;
     }
 
     /** Also deletes absent fields, which an older export may have. */
@@ -122,9 +133,9 @@ record EntityEvaluation(EntityRows rows, TableValueCodec values, History history
             return refused(EntityRefusal.WRONG_TYPE);
         }
         byte[] text = old == null ? IntegerText.of(0) : values.userData(old);
-        int expiry = isField || old == null ? expiryOfField(old, first) : values.expireTsSeconds(old);
+        byte[] expirySource = old == null && first != null ? first.value() : old;
         if (operation.getType() == EntityOperationType.INCREMENT_FLOAT) {
-            return addFloat(key, text, argument(operation, 1), expiry);
+            return addFloat(key, text, argument(operation, 1), expirySource);
         }
         long base = IntegerText.parse(text).orElse(0);
         if (!Arrays.equals(text, IntegerText.of(base))) {
@@ -134,11 +145,11 @@ record EntityEvaluation(EntityRows rows, TableValueCodec values, History history
         if ((sum < base) != (operation.getNumber() < 0)) {
             return refused(EntityRefusal.OVERFLOW);
         }
-        put(key, IntegerText.of(sum), expiry);
+        putInheriting(key, IntegerText.of(sum), expirySource);
         return new EntityOperationResult(sum);
     }
 
-    private EntityOperationResult addFloat(byte[] key, byte[] text, byte[] amount, int expiry) {
+    private EntityOperationResult addFloat(byte[] key, byte[] text, byte[] amount, byte @Nullable [] expirySource) {
         FloatText.Binary base = FloatText.parse(text);
         FloatText.Binary increment = FloatText.parse(amount);
         if (base == null || increment == null) {
@@ -148,8 +159,8 @@ record EntityEvaluation(EntityRows rows, TableValueCodec values, History history
         if (sum == null) {
             return refused(EntityRefusal.NOT_FINITE);
         }
-        put(key, sum, expiry);
-        return result(true).setRows(List.of(returned(new Live(key, values.stored(expiry, sum, wallMs)), true)));
+        byte[] stored = putInheriting(key, sum, expirySource);
+        return result(true).setRows(List.of(returned(new Live(key, stored), true)));
     }
 
     /** Returns whether the entity existed. */
@@ -188,33 +199,28 @@ record EntityEvaluation(EntityRows rows, TableValueCodec values, History history
         if (first == null || expiryOf(first) == StoredValue.NEVER) {
             return result(false);
         }
-        return values.defaultTtlSeconds() > 0
+        return format10 != null && values.defaultTtlSeconds() > 0
                 ? refused(EntityRefusal.HAS_DEFAULT_TTL)
                 : setExpiry(entity, first, StoredValue.NEVER);
     }
 
-    /** A rewritten row enters the write history, where a loaded value would win over the next export. */
     private EntityOperationResult setExpiry(byte[] entity, Live first, int expiry) {
-        if ((history == History.ALWAYS && !isOnlyString(first, entity))
-                || (history != History.NEVER && hasLoadedRow(entity))) {
+        if (format10 != null && format10.refuses(rows, values, entity, isOnlyString(first, entity))) {
             return refused(EntityRefusal.WOULD_KEEP_LOADED_ROWS);
         }
+        // Only loads need the marker, and they need this value format.
+        RowChange marker = format10 == null && values.format() == ValueFormat.V1
+                ? EntityExpiry.marker(entity, expiry, wallMs)
+                : null;
+        long timetag = marker == null ? StoredValue.timetagOf(wallMs * 1000) : EntityExpiry.timetagOfMarker(wallMs);
         rows.visit(entity, row -> {
-            if (expiryOf(row) != expiry) {
-                put(row.key(), values.userData(row.value()), expiry);
-            }
+            rows.write(row.key(), values.format().of(expiry, timetag, values.userData(row.value())));
             return true;
         });
-        return result(true);
-    }
-
-    /** Loaded rows have no timetag. Apps of other value formats cannot be loaded. */
-    private boolean hasLoadedRow(byte[] entity) {
-        List<Live> loaded = new ArrayList<>(1);
-        if (values.format() == ValueFormat.V1) {
-            rows.visit(entity, row -> values.format().timetag(row.value()) != 0 || !loaded.add(row));
+        if (marker != null) {
+            rows.write(marker.key(), marker.value());
         }
-        return !loaded.isEmpty();
+        return result(true);
     }
 
     private EntityOperationResult read(EntityOperation operation, byte[] entity) {

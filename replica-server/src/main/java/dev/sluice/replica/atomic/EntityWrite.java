@@ -1,6 +1,5 @@
 package dev.sluice.replica.atomic;
 
-import dev.sluice.bulkload.load.KeepWrites.History;
 import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.rpc.EntityOperations;
@@ -37,7 +36,7 @@ public final class EntityWrite {
 
     private final List<EntityOperation> operations;
     private final TableValueCodec values;
-    private final History history;
+    private final @Nullable Format10Expiry format10;
     private final LongConsumer reserveReply;
     private final long bytes;
     private final List<byte[]> entities = new ArrayList<>();
@@ -48,10 +47,13 @@ public final class EntityWrite {
 
     /** Creates the write; {@code reserveReply} throws {@link LimitExceededException} if there is no memory for a reply of that size */
     public EntityWrite(
-            List<EntityOperation> operations, TableValueCodec values, History history, LongConsumer reserveReply) {
+            List<EntityOperation> operations,
+            TableValueCodec values,
+            @Nullable Format10Expiry format10,
+            LongConsumer reserveReply) {
         this.operations = operations;
         this.values = values;
-        this.history = history;
+        this.format10 = format10;
         this.reserveReply = reserveReply;
         bytes = EntityOperations.bytesOf(operations);
         operations.forEach(each -> entities.add(StoredKey.of(each.getHashKey().bytes(), new byte[0])));
@@ -96,7 +98,7 @@ public final class EntityWrite {
     private @Nullable Evaluated evaluate(
             EngineSnapshot snapshot, NavigableMap<byte[], RowChange> unapplied, long wallMs, long bytesMax) {
         try (EntityRows rows = new EntityRows(snapshot, unapplied, values, wallMs, bytesMax)) {
-            EntityEvaluation evaluation = new EntityEvaluation(rows, values, history, wallMs);
+            EntityEvaluation evaluation = new EntityEvaluation(rows, values, format10, wallMs);
             List<EntityOperationResult> results = new ArrayList<>(operations.size());
             for (EntityOperation operation : operations) {
                 results.add(evaluation.evaluate(operation));

@@ -13,11 +13,13 @@ import org.jspecify.annotations.Nullable;
 public record TableValueCodec(ValueFormat format, int defaultTtlSeconds) {
     /** Encodes a value. An expiry of {@link StoredValue#NEVER} is replaced by the table's default TTL. */
     public byte[] stored(int expireTsSeconds, byte[] userData, long wallMs) {
-        int expiry = expireTsSeconds;
-        if (expiry == StoredValue.NEVER && defaultTtlSeconds > 0) {
-            expiry = StoredValue.expiryNow(wallMs) + defaultTtlSeconds;
-        }
+        int expiry = expireTsSeconds == StoredValue.NEVER ? defaultExpiry(wallMs) : expireTsSeconds;
         return format.of(expiry, StoredValue.timetagOf(wallMs * 1000), userData);
+    }
+
+    /** The expiry of a row that is written now without one. */
+    int defaultExpiry(long wallMs) {
+        return defaultTtlSeconds > 0 ? StoredValue.expiryNow(wallMs) + defaultTtlSeconds : StoredValue.NEVER;
     }
 
     /** Returns the stored value, or null if it has expired. */

@@ -3,14 +3,15 @@ package dev.sluice.replica.driver;
 import dev.sluice.bulkload.load.KeepWrites;
 import dev.sluice.bulkload.load.LoadOrder;
 import dev.sluice.common.FormatFeature;
-import dev.sluice.replica.engine.EngineStatus.GenerationInfo;
-import dev.sluice.replica.engine.RollbackCheck;
-import dev.sluice.replica.engine.WriteHistory;
+import dev.sluice.replica.history.GenerationInfo;
+import dev.sluice.replica.history.HistoryPolicy;
+import dev.sluice.replica.history.ServingPeriods;
+import dev.sluice.replica.history.WriteHistory;
+import dev.sluice.replica.history.WriteLedger;
 import dev.sluice.replica.mutation.Change;
-import dev.sluice.replica.mutation.Change.HistoryMark;
 import dev.sluice.replica.storage.EngineSlot;
+import dev.sluice.wire.internal.ReplicaReport;
 import java.util.Map;
-import java.util.Optional;
 import java.util.stream.LongStream;
 
 /**
@@ -18,11 +19,6 @@ import java.util.stream.LongStream;
  * They travel in the log because envs and orders reach the replicas at different moments. Confined to the replica's event loop.
  */
 final class HistoryKeeper {
-    /** Trims are this many times as frequent as the retention time is long. */
-    private static final int TRIMS_PER_RETENTION = 20;
-
-    private static final long TRIM_MS_MIN = 1_000;
-
     private final ReplicaServices services;
     private final EngineSlot slot;
     private final ClientWrites writes;
@@ -37,7 +33,7 @@ final class HistoryKeeper {
     private boolean hadEntityWrite;
 
     /** The engine knows the time of the last write, unless that preceded this time; 0 if the meta leader cannot tell. */
-    private long datedSinceMs;
+    private volatile long datedSinceMs;
 
     private LoadOrder order = LoadOrder.NOTHING;
 
@@ -48,6 +44,7 @@ final class HistoryKeeper {
     private boolean isProposed;
 
     private boolean hadGuardedWrites;
+    private boolean servedWrites;
 
     /** A load has been told to wait until the accepted writes are applied. */
     private boolean isGuardAwaited;
@@ -97,25 +94,27 @@ final class HistoryKeeper {
 
     /** Proposes a mark if the history is not as wanted. */
     void advance() {
-        if (hadGuardedWrites != hasGuardedWrites() || (isGuardAwaited && hasAppliedGuardedWrites())) {
+        if (hadGuardedWrites != hasGuardedWrites()
+                || servedWrites != servesWrites()
+                || (isGuardAwaited && hasAppliedGuardedWrites())) {
             hadGuardedWrites = hasGuardedWrites();
+            servedWrites = servesWrites();
             isGuardAwaited = false;
             onChanged.run();
         }
         if (!isSettled() || !FormatFeature.WRITE_HISTORY.isIn(services.format().getAsInt())) {
             return;
         }
-        findMark(slot.engine().history()).ifPresent(mark -> {
-            isProposed = true;
-            boolean tracksPeriods =
-                    FormatFeature.SERVING_PERIODS.isIn(services.format().getAsInt());
-            writes.mark(tracksPeriods ? mark.trackingPeriods() : mark, (decree, error) -> {
-                isProposed = false;
-                if (error.isOk()) {
-                    onChanged.run();
-                }
-            });
-        });
+        policy().findMark(keepMs(), services.agreedClock().agreedMs().orElse(0), this::noWriteSinceMs)
+                .ifPresent(mark -> {
+                    isProposed = true;
+                    writes.mark(mark, (decree, error) -> {
+                        isProposed = false;
+                        if (error.isOk()) {
+                            onChanged.run();
+                        }
+                    });
+                });
     }
 
     /** Whether the publish of that load, if it were proposed now, would keep the writes that its order asks for. */
@@ -130,17 +129,45 @@ final class HistoryKeeper {
         if (loadId != keepingLoadId || slot.publishedLoadId() >= loadId) {
             return HistoryPin.READY;
         }
-        if (!isSettled() || loadId != order.loadId() || !pinsForOrder()) {
+        if (!isSettled() || loadId != order.loadId() || !policy().needsPin()) {
             return HistoryPin.PENDING;
         }
         WriteHistory history = slot.engine().history();
         if (history.isPinnedFor(loadId)) {
             return HistoryPin.READY;
         }
-        if (!history.isRecording()) {
-            return keepMs() > 0 ? HistoryPin.PENDING : HistoryPin.refused(KeepWrites.NOT_RECORDED);
+        return history.isRecording()
+                ? policy().findRefusal().map(HistoryPin::refused).orElse(HistoryPin.PENDING)
+                : HistoryPin.PENDING;
+    }
+
+    private HistoryPolicy policy() {
+        return new HistoryPolicy(slot.engine(), services.format().getAsInt(), datedSinceMs, order);
+    }
+
+    /** See {@link HistoryPolicy#oldestAsOfMs}. Thread-safe. */
+    long oldestAsOfMs() {
+        return new HistoryPolicy(slot.engine(), services.format().getAsInt(), datedSinceMs, LoadOrder.NOTHING)
+                .oldestAsOfMs();
+    }
+
+    /** Adds to a primary's report what the meta leader needs to know about client writes. */
+    void describe(ReplicaReport report) {
+        if (slot.engine().history().isRecording()) {
+            report.setHistorySinceMs(oldestAsOfMs());
         }
-        return findRefusal(history).map(HistoryPin::refused).orElse(HistoryPin.PENDING);
+        if (servesWrites()) {
+            report.setServesWrites(true);
+        }
+        if (slot.engine().servingPeriods() instanceof WriteLedger ledger) {
+            report.setWriteOutcome(ledger.lastOutcome());
+        }
+    }
+
+    private boolean servesWrites() {
+        return !slot.isVacant()
+                && slot.engine().lastWriteMs() > 0
+                && WriteLedger.of(slot.engine()).served().hasWrites();
     }
 
     /** True if a load would discard a guarded write that is accepted now. If the partition has one already, the load fails instead. */
@@ -153,7 +180,7 @@ final class HistoryKeeper {
     }
 
     private boolean hasGuardedWrites() {
-        return !slot.isVacant() && slot.engine().guardedWrites().areServed();
+        return !slot.isVacant() && ServingPeriods.servesGuardedWrites(slot.engine());
     }
 
     private boolean hasAppliedGuardedWrites() {
@@ -171,44 +198,12 @@ final class HistoryKeeper {
                 && !slot.isVacant();
     }
 
-    private boolean pinsForOrder() {
-        return order.keepsWrites() && !order.cleansUp() && slot.publishedLoadId() < order.loadId();
-    }
-
-    private Optional<HistoryMark> findMark(WriteHistory history) {
-        long keepMs = keepMs();
-        if (!history.isRecording()) {
-            return keepMs > 0 ? Optional.of(startMark()) : Optional.empty();
-        }
-        if (pinsForOrder() && history.isPinnedFor(order.loadId())) {
-            // Nothing is trimmed while the pin lasts, whatever happens to the env.
-            return Optional.empty();
-        }
-        if (pinsForOrder() && findRefusal(history).isEmpty()) {
-            long fromMs = order.isRollback() ? checkRollback().keepFromMs() : order.keepFromMs();
-            return Optional.of(new HistoryMark(true, 0, order.loadId(), fromMs));
-        }
-        if (keepMs == 0) {
-            return Optional.of(new HistoryMark(false, 0, 0, 0));
-        }
-        long trimBeforeMs = Math.max(0, services.agreedClock().agreedMs().orElse(0) - keepMs);
-        boolean isDue = trimBeforeMs - history.sinceMs() >= Math.max(TRIM_MS_MIN, keepMs / TRIMS_PER_RETENTION);
-        return isDue || history.pinLoadId() != 0
-                ? Optional.of(new HistoryMark(true, trimBeforeMs, 0, 0))
-                : Optional.empty();
-    }
-
-    /** A history can begin in the past, after the partition's last write. */
-    private HistoryMark startMark() {
-        long sinceMs = LongStream.of(writes.isIdle() ? unwrittenSinceMs() : 0, afterLastWriteMs())
+    /** A history can begin in the past, after the partition's last write; 0 if that time is unknown. */
+    private long noWriteSinceMs() {
+        return LongStream.of(writes.isIdle() ? unwrittenSinceMs() : 0, afterLastWriteMs())
                 .filter(known -> known > 0)
                 .min()
                 .orElse(0);
-        return new HistoryMark(
-                true,
-                sinceMs == 0 ? 0 : Math.max(sinceMs, services.agreedClock().writeTimeMs() - keepMs()),
-                0,
-                0);
     }
 
     /** A time after all writes that precede a mark which is proposed now; 0 if unknown. */
@@ -231,19 +226,5 @@ final class HistoryKeeper {
                 && slot.engine().lastWriteMs() == 0
                 && slot.engine().generations().contains(new GenerationInfo(loadId, true, 0));
         return isAsLoaded ? loadId : 0;
-    }
-
-    /** Why the ordered load cannot keep the writes; empty if it can. */
-    private Optional<String> findRefusal(WriteHistory history) {
-        if (order.isRollback()) {
-            return Optional.ofNullable(checkRollback().refusal());
-        }
-        return history.reaches(order.keepFromMs())
-                ? Optional.empty()
-                : Optional.of(KeepWrites.describeShortHistory(order.keepFromMs(), history.sinceMs()));
-    }
-
-    private RollbackCheck checkRollback() {
-        return RollbackCheck.of(slot.engine(), Long.parseLong(order.manifestDigest()));
     }
 }

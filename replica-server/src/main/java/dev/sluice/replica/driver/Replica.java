@@ -1,11 +1,13 @@
 package dev.sluice.replica.driver;
 
+import dev.sluice.bulkload.load.KeepWrites;
 import dev.sluice.common.Ballot;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.atomic.AtomicWrite;
 import dev.sluice.replica.atomic.EntityWrite;
+import dev.sluice.replica.atomic.Format10Expiry;
 import dev.sluice.replica.compaction.CompactionView;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineReader;
@@ -118,7 +120,8 @@ public final class Replica {
         loads = services.loads().attach(target);
         loadDispatcher = new LoadDispatcher(storage, roleDriver, historyKeeper, loads);
 
-        reporter = new Reporter(storage, roleDriver, replicator, loads, maintenance, storedEpochs, onReport);
+        reporter = new Reporter(
+                storage, roleDriver, replicator, loads, maintenance, storedEpochs, historyKeeper::describe, onReport);
         loop.schedule(TICK_MS, this::tick);
     }
 
@@ -283,6 +286,16 @@ public final class Replica {
     /** The format version that the cluster writes. */
     public int format() {
         return services.format().getAsInt();
+    }
+
+    /** See {@link Format10Expiry#of}. */
+    public @Nullable Format10Expiry format10Expiry(KeepWrites.History history) {
+        return storage.slot().isVacant() ? new Format10Expiry(history) : Format10Expiry.of(engine(), format(), history);
+    }
+
+    /** On a primary, the oldest as-of time that a load can have now; {@link Long#MAX_VALUE} if it is unknown. */
+    public long oldestAsOfMs() {
+        return historyKeeper.oldestAsOfMs();
     }
 
     /** Returns false, and passes the error to {@code done}, if client writes are currently rejected. */

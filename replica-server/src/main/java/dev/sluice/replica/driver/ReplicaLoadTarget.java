@@ -159,6 +159,9 @@ record ReplicaLoadTarget(
     private Publish stamp(Publish publish) {
         int format = services.format().getAsInt();
         Publish timed = PublishTime.stamp(publish, services.agreedClock().earlierMs(), format);
+        if (FormatFeature.WRITE_LEDGER.isIn(format)) {
+            return timed.keepingLedger();
+        }
         Publish tracked = FormatFeature.SERVING_PERIODS.isIn(format) ? timed.trackingPeriods() : timed;
         return FormatFeature.ENTITY_TOMBSTONES.isIn(format) ? tracked.keepingEntitiesDeleted() : tracked;
     }

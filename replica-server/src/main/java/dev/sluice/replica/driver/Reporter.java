@@ -3,6 +3,7 @@ package dev.sluice.replica.driver;
 import dev.sluice.common.Ballot;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.replica.epoch.StoredEpochs;
+import dev.sluice.replica.history.ServingPeriods;
 import dev.sluice.replica.learn.LearnRequester;
 import dev.sluice.replica.learn.Lineage;
 import dev.sluice.replica.log.LogException;
@@ -34,6 +35,7 @@ public final class Reporter {
     private final ReplicaMaintenance maintenance;
     private final StoredEpochs storedEpochs;
     private final RoleHost replica;
+    private final Consumer<ReplicaReport> describeWrites;
     private final Consumer<ReplicaReport> onReport;
     private boolean isQueued;
     /** The ballot under which this replica was a member before it moved to another disk; null if it has not moved. */
@@ -46,7 +48,9 @@ public final class Reporter {
             ReplicaLoads loads,
             ReplicaMaintenance maintenance,
             StoredEpochs storedEpochs,
+            Consumer<ReplicaReport> describeWrites,
             Consumer<ReplicaReport> onReport) {
+        this.describeWrites = describeWrites;
         this.storage = storage;
         this.slot = storage.slot();
         this.recentMutations = replica.recentMutations();
@@ -115,15 +119,13 @@ public final class Reporter {
         if (status.role() == RoleName.INACTIVE || status.role() == RoleName.ERROR) {
             report.setLastPreparedBallot(lastPreparedBallot());
         }
-        if (status.role() == RoleName.PRIMARY
-                && !slot.isVacant()
-                && slot.engine().history().isRecording()) {
-            report.setHistorySinceMs(slot.engine().history().sinceMs());
+        if (status.role() == RoleName.PRIMARY && !slot.isVacant()) {
+            describeWrites.accept(report);
         }
         report.setCheckpoint(maintenance.checkpoint().report());
         if ((status.role() == RoleName.PRIMARY || report.isSetCheckpoint())
                 && !slot.isVacant()
-                && slot.engine().guardedWrites().areServed()) {
+                && ServingPeriods.servesGuardedWrites(slot.engine())) {
             report.setHasGuardedWrites(true);
         }
         if (writes.hold() != 0 && status.serving() && hasAppliedAllWrites()) {

@@ -1,6 +1,7 @@
 package dev.sluice.replica.engine;
 
 import dev.sluice.replica.engine.RocksDatabase.Fact;
+import dev.sluice.replica.history.GuardedWrites;
 import dev.sluice.replica.mutation.Change.Publish;
 import java.util.concurrent.atomic.AtomicLong;
 import org.rocksdb.RocksDBException;

@@ -4,6 +4,9 @@ import dev.sluice.replica.engine.EngineCompaction.CompactionMark;
 import dev.sluice.replica.engine.Generation.Family;
 import dev.sluice.replica.engine.NativeRefCount.Pin;
 import dev.sluice.replica.engine.RocksDatabase.Fact;
+import dev.sluice.replica.history.HistoryStore;
+import dev.sluice.replica.history.ServingPeriods;
+import dev.sluice.replica.history.WriteHistory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.LongAdder;
@@ -52,7 +55,7 @@ final class EngineCore {
         HistoryStore history = new HistoryStore(database, applied.decree());
         historyState = history::state;
         periods = history::periods;
-        KeptWrites keptWrites = new KeptWrites(directory, database, history);
+        KeptWrites keptWrites = new KeptWrites(directory, database, history, generations);
         OpenEngine open = new OpenEngine(
                 database,
                 history,

@@ -1,12 +1,14 @@
 package dev.sluice.replica.engine;
 
 import dev.sluice.common.data.StoredValue;
-import dev.sluice.replica.mutation.Change.RowChange;
+import dev.sluice.replica.history.RecordedWrite;
+import dev.sluice.replica.history.StoredRows;
+import dev.sluice.replica.history.WriteHistory;
+import dev.sluice.replica.history.WriteReplay;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
-import org.rocksdb.RocksDBException;
 
 /**
  * A digest of a replica's rows, computed by a full scan. Replicas with the same rows have the same digest.
@@ -38,17 +40,16 @@ public record EngineDigest(String sha256, long rows) {
     }
 
     /** Scans the write history. */
-    static EngineDigest of(WriteHistory state, HistoryCursor writes) throws RocksDBException {
+    static EngineDigest of(WriteHistory state, WriteReplay.Writes writes) {
         MessageDigest digest = newDigest();
         digest.update(state.encode());
         ByteBuffer header = ByteBuffer.allocate(Long.BYTES + 2 * Integer.BYTES);
         long count = 0;
-        for (RowChange write = writes.next(); write != null; write = writes.next()) {
-            byte[] value = write.value();
-            header.clear()
-                    .putLong(writes.timeMs())
-                    .putInt(write.key().length)
-                    .putInt(value == null ? -1 : value.length);
+        for (RecordedWrite write = writes.first(new byte[0]);
+                write != null;
+                write = writes.first(StoredRows.successor(write.key()))) {
+            byte[] value = write.change().value();
+            header.clear().putLong(write.timeMs()).putInt(write.key().length).putInt(value == null ? -1 : value.length);
             digest.update(header.flip());
             digest.update(write.key());
             if (value != null) {

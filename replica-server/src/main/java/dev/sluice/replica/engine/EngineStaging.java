@@ -1,10 +1,12 @@
 package dev.sluice.replica.engine;
 
 import dev.sluice.replica.mutation.Change.Publish;
+import dev.sluice.replica.mutation.Change.RowChange;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /** The work on a load's staged files that precedes {@link EngineWriter#publish}. It changes no visible row. Blocks; thread-safe. */
 public interface EngineStaging {
@@ -32,6 +34,19 @@ public interface EngineStaging {
      * earlier publish is not durable yet. Callers that need a durable decree use {@link EngineMaintenance#flush}.
      */
     void preparePublish(Publish publish, List<Path> stagedFiles);
+
+    /**
+     * Some changes by which a publish keeps writes.
+     *
+     * @param nextKey where the next page begins; null after the last
+     */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    record KeptPage(List<RowChange> changes, byte @Nullable [] nextKey) {}
+
+    /** The changes from a key on that the load would make if it were published now; empty unless {@link #stagePublish} has prepared them. */
+    default Optional<KeptPage> previewKeptWrites(long loadId, byte[] fromKey) {
+        return Optional.empty();
+    }
 
     /** A counter that grows while {@link #preparePublish} reads or writes rows. Does not block, and works on a closed engine. */
     default long preparationProgress() {

@@ -3,6 +3,7 @@ package dev.sluice.replica.engine;
 import dev.sluice.bulkload.table.TableMetadata;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.LocalFileSystem;
+import dev.sluice.replica.history.EntityExpiry;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
 import dev.sluice.wire.bulkload.LoadMode;
@@ -37,18 +38,18 @@ final class ExpiryBound {
     synchronized void onWritten(List<RowChange> rows) {
         for (RowChange row : rows) {
             byte[] value = row.value();
-            if (value != null && !row.deletesEntity()) {
+            if (value != null && !row.deletesEntity() && !EntityExpiry.isMarker(row)) {
                 lower(TableMetadata.expiryOf(value, 0, value.length));
             }
         }
     }
 
     /** Returns the bound of the rows that the load brings, for {@link #lower} before the publish and {@link #raise} after a switch. */
-    long of(Publish publish, List<Path> staged, boolean mayKeepWrites) {
+    long of(Publish publish, List<Path> staged) {
         if (publish.mode() == LoadMode.ROLLBACK) {
             return TableMetadata.UNKNOWN_EXPIRY;
         }
-        long bound = mayKeepWrites ? first() : TableMetadata.NO_EXPIRY;
+        long bound = TableMetadata.NO_EXPIRY;
         for (int i = 0; i < staged.size() && bound != TableMetadata.UNKNOWN_EXPIRY; i++) {
             try (FileSystem.File file = new LocalFileSystem().openForRead(staged.get(i))) {
                 bound = Math.min(bound, TableMetadata.firstExpiry(file));

@@ -3,6 +3,7 @@ package dev.sluice.replica.engine;
 import dev.sluice.replica.engine.Generation.Family;
 import dev.sluice.replica.engine.NativeRefCount.Pin;
 import dev.sluice.replica.engine.RocksDatabase.Fact;
+import dev.sluice.replica.history.ServingOrder;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Optional;

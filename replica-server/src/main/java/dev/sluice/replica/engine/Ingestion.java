@@ -1,5 +1,6 @@
 package dev.sluice.replica.engine;
 
+import dev.sluice.bulkload.table.TableMetadata;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.replica.engine.Generation.Family;
 import dev.sluice.replica.engine.NativeRefCount.Pin;
@@ -11,7 +12,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -65,8 +65,10 @@ final class Ingestion {
      *
      * @param generation the generation that is current after the publish
      * @param lastWrites kept writes that the generation still lacks, and that must be written in the batch that switches to it
+     * @param keptWrites the number of all kept writes
+     * @param firstKeptExpiry no row that they changed expires earlier
      */
-    record Result(Generation generation, List<RowChange> lastWrites) {}
+    record Result(Generation generation, List<RowChange> lastWrites, long keptWrites, long firstKeptExpiry) {}
 
     Ingestion(
             Path directory, RocksDatabase database, Generations generations, KeptWrites keptWrites, StepListener steps)
@@ -85,8 +87,7 @@ final class Ingestion {
         dropStale(publish);
         Generation next = publish.mode() == LoadMode.REPLACE ? fillHiddenGeneration(publish, staged) : null;
         try {
-            if (keptWrites.areFor(publish.loadId())
-                    && keptWrites.stage(publish.loadId(), incoming(publish, staged), reserve)) {
+            if (keptWrites.areFor(publish.loadId()) && keptWrites.stage(publish, staged, reserve)) {
                 return true;
             }
         } catch (IOException e) {
@@ -96,6 +97,10 @@ final class Ingestion {
             ingestKeptWrites(next, publish);
         }
         return false;
+    }
+
+    KeptWrites keptWrites() {
+        return keptWrites;
     }
 
     /** Does all the work that can precede the publish. Returns true if the publish will add files to level 0. */
@@ -110,7 +115,7 @@ final class Ingestion {
 
     private void prepareKeptWrites(Publish publish, List<Path> staged) throws RocksDBException {
         try {
-            keptWrites.prepare(publish.loadId(), incoming(publish, staged));
+            keptWrites.prepare(publish, staged);
             if (publish.mode() == LoadMode.REPLACE) {
                 ingestKeptWrites(fillHiddenGeneration(publish, staged), publish);
             } else {
@@ -119,16 +124,6 @@ final class Ingestion {
         } catch (IOException e) {
             throw keptWritesFailure(publish, e);
         }
-    }
-
-    /** The hidden generation of a {@code replace} must be filled. */
-    private IncomingRows incoming(Publish publish, List<Path> staged) {
-        Generation target = switch (publish.mode()) {
-            case MERGE, BEHIND -> null;
-            case REPLACE -> Objects.requireNonNull(hidden).generation();
-            case ROLLBACK -> generations.require(publish.rollbackTo());
-        };
-        return keptWrites.incoming(generations.current(), target, staged, publish.mode() == LoadMode.ROLLBACK);
     }
 
     /** Drops what was made for another load, or for a pin that no longer holds. */
@@ -172,10 +167,10 @@ final class Ingestion {
         dropStale(publish);
         try {
             Result result = switch (publish.mode()) {
-                case MERGE -> new Result(ingestIntoCurrent(publish, filesOfMerge(publish, staged)), List.of());
-                case BEHIND -> new Result(ingestBehind(publish, staged), List.of());
-                case REPLACE -> keepWritesIn(fillHiddenGeneration(publish, staged), publish);
-                case ROLLBACK -> keepWritesIn(generations.require(publish.rollbackTo()), publish);
+                case MERGE -> result(publish, ingestIntoCurrent(publish, filesOfMerge(publish, staged)), List.of());
+                case BEHIND -> result(publish, ingestBehind(publish, staged), List.of());
+                case REPLACE -> keepWritesIn(fillHiddenGeneration(publish, staged), publish, staged);
+                case ROLLBACK -> keepWritesIn(generations.require(publish.rollbackTo()), publish, staged);
             };
             forgetComparisons(); // they were computed against rows that are no longer current
             return result;
@@ -191,23 +186,34 @@ final class Ingestion {
         List<Path> files = new ArrayList<>(expandEntityDeletes(publish, staged).filesToIngest(publish));
         files.addAll(link(publish, staged).links());
         if (keptWrites.areFor(publish.loadId())) {
-            keptWrites.exportRest(publish.loadId(), incoming(publish, staged));
+            keptWrites.exportRest(publish, staged);
             files.addAll(keptWrites.take());
         }
         return files;
     }
 
-    /** Adds the kept writes to a generation that becomes current. The last few need no file, which keeps the publish short. */
-    private Result keepWritesIn(Generation next, Publish publish) throws RocksDBException, IOException {
+    /**
+     * Adds the kept writes to a generation that becomes current. In a {@code replace}, the last few need no file, which keeps the publish
+     * short. A rollback ingests all at once: after a crash it is replayed on its own result, which must then be complete.
+     */
+    private Result keepWritesIn(Generation next, Publish publish, List<Path> staged)
+            throws RocksDBException, IOException {
         if (!keptWrites.areFor(publish.loadId())) {
-            return new Result(next, List.of());
+            return result(publish, next, List.of());
         }
-        Optional<List<RowChange>> rest = keptWrites.findRest(publish.loadId(), incoming(publish, List.of()));
+        Optional<List<RowChange>> rest =
+                publish.mode() == LoadMode.REPLACE ? keptWrites.findRest(publish, staged) : Optional.empty();
         if (rest.isEmpty()) {
-            keptWrites.exportRest(publish.loadId(), incoming(publish, List.of()));
+            keptWrites.exportRest(publish, staged);
         }
         ingestKeptWrites(next, publish);
-        return new Result(next, rest.orElse(List.of()));
+        return result(publish, next, rest.orElse(List.of()));
+    }
+
+    private Result result(Publish publish, Generation next, List<RowChange> lastWrites) {
+        return keptWrites.areFor(publish.loadId())
+                ? new Result(next, lastWrites, keptWrites.writeCount(), keptWrites.firstExpiry())
+                : new Result(next, lastWrites, 0, TableMetadata.NO_EXPIRY);
     }
 
     private void ingestKeptWrites(Generation target, Publish publish) throws RocksDBException {

@@ -1,20 +1,29 @@
 package dev.sluice.replica.engine;
 
-import dev.sluice.bulkload.rows.EntityTombstone;
+import dev.sluice.bulkload.table.TableMetadata;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.LocalFileSystem;
-import dev.sluice.replica.engine.Generation.Family;
-import dev.sluice.replica.engine.NativeRefCount.Pin;
+import dev.sluice.replica.history.AscendingSeeker;
+import dev.sluice.replica.history.HistoryCursor;
+import dev.sluice.replica.history.HistoryStore;
+import dev.sluice.replica.history.ServingPeriods;
+import dev.sluice.replica.history.StoredRows;
+import dev.sluice.replica.history.WriteHistory;
+import dev.sluice.replica.history.WriteLedger;
+import dev.sluice.replica.history.WriteReplay;
+import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
+import dev.sluice.wire.bulkload.LoadMode;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
@@ -37,13 +46,11 @@ final class KeptWrites {
     /** Up to this size, the last writes are held in memory instead of a file. */
     private static final long MEMORY_BYTES_MAX = 4 << 20;
 
-    /** Bounds a step, because each deleted entity is looked up in the incoming rows. */
-    private static final int ENTITIES_PER_FILE_MAX = 20_000;
-
     private final FileSystem files = new LocalFileSystem();
     private final Path directory;
     private final RocksDatabase database;
     private final HistoryStore history;
+    private final Generations generations;
     /** Like the file of a flush, which also bounds a step. */
     private final long fileBytesMax;
 
@@ -53,8 +60,12 @@ final class KeptWrites {
     /** The pin whose writes are exported; 0 before the first round. */
     private long loadId;
 
+    private @Nullable Publish preparing;
     private long fromMs;
-    private boolean isTracked;
+
+    /** The periods at the start of the export. An upgrade changes their kind, and with it the rule. */
+    private ServingPeriods periods = ServingPeriods.none();
+
     private HistoryStore.Cut exportedThrough = HistoryStore.Cut.START;
     private @Nullable Round round;
     private int rounds;
@@ -64,8 +75,15 @@ final class KeptWrites {
 
     private int fileCount;
 
-    /** The index in {@link #exported} of the first file with writes of the round in progress. */
-    private int roundStart;
+    /** The writes that have been exported, and the first expiry among the exported rows. */
+    private long writeCount;
+
+    private ExpiryBound expiries = new ExpiryBound(TableMetadata.NO_EXPIRY);
+
+    /** The staged files, and the key ranges of those that have rows. */
+    private List<Path> staged = List.of();
+
+    private final Map<Path, FileKeyRange> stagedRanges = new LinkedHashMap<>();
 
     /**
      * A round in progress.
@@ -76,7 +94,9 @@ final class KeptWrites {
     @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Round(HistoryStore.Cut through, byte[] nextKey, long diskBytes) {}
 
-    KeptWrites(Path engineDirectory, RocksDatabase database, HistoryStore history) throws IOException {
+    KeptWrites(Path engineDirectory, RocksDatabase database, HistoryStore history, Generations generations)
+            throws IOException {
+        this.generations = generations;
         this.directory = engineDirectory.resolve("kept-writes");
         this.database = database;
         this.history = history;
@@ -89,44 +109,6 @@ final class KeptWrites {
         return history.state().isPinnedFor(ofLoadId);
     }
 
-    /** Describes a publish that makes {@code target} current; null for a merge. */
-    IncomingRows incoming(Generation current, @Nullable Generation target, List<Path> staged, boolean isRollback) {
-        KeepRule base = new KeepRule(history.periods(), key -> find(current, key), null, isRollback);
-        // The result must not depend on whether an earlier attempt has already removed an entity from the target.
-        KeepRule rule = target == null
-                ? base
-                : new KeepRule(
-                        base.periods(),
-                        base.current(),
-                        key -> isInDeletedEntity(key, base) ? null : find(target, key),
-                        isRollback);
-        return new IncomingRows(database, rule, current, target, staged);
-    }
-
-    private boolean isInDeletedEntity(byte[] key, KeepRule rule) {
-        if (!EntityTombstone.hasEntity(key)) {
-            return false;
-        }
-        byte[] tombstone = EntityTombstone.keyOf(key);
-        // Any later key ends the search.
-        HistoryCursor.Filter filter = (write, timeMs) ->
-                !Arrays.equals(write.key(), tombstone) || (timeMs >= fromMs && rule.counts(write, timeMs));
-        try (HistoryCursor writes = new HistoryCursor(database, filter, 0, 0, Long.MAX_VALUE, tombstone)) {
-            RowChange first = writes.next();
-            return first != null && first.deletesEntity() && Arrays.equals(first.key(), tombstone);
-        } catch (RocksDBException e) {
-            throw EngineException.of(directory, "the write history cannot be read", e);
-        }
-    }
-
-    private byte @Nullable [] find(Generation generation, byte[] key) {
-        try (Pin<Family> family = generation.pin()) {
-            return family.get().getStored(database.readOptions(), key);
-        } catch (RocksDBException e) {
-            throw EngineException.of(directory, "a row of generation " + generation.id() + " cannot be read", e);
-        }
-    }
-
     /** True if writes were exported that the publish of that load would not keep. */
     boolean isStaleFor(long ofLoadId) {
         WriteHistory state = history.state();
@@ -134,16 +116,17 @@ final class KeptWrites {
                 && (loadId != ofLoadId
                         || !state.isPinnedFor(loadId)
                         || state.pinFromMs() != fromMs
-                        || history.periods().isTracked() != isTracked);
+                        || history.periods().isTracked() != periods.isTracked()
+                        || (history.periods() instanceof WriteLedger) != (periods instanceof WriteLedger));
     }
 
     /** Exports one file if one is due, after passing the space that its round still needs to {@code reserve}. True if another must follow. */
-    boolean stage(long ofLoadId, IncomingRows incoming, LongConsumer reserve) throws RocksDBException, IOException {
-        begin(ofLoadId);
+    boolean stage(Publish publish, List<Path> stagedFiles, LongConsumer reserve) throws RocksDBException, IOException {
+        begin(publish, stagedFiles);
         if (isDue()) {
             Round current = round;
             reserve.accept(current == null ? estimateNextRound() : current.diskBytes());
-            exportFile(incoming);
+            exportFile(publish);
         }
         return round != null || (rounds < ROUNDS_MAX && isDue());
     }
@@ -158,25 +141,25 @@ final class KeptWrites {
     }
 
     /** Exports until few writes are left. */
-    void prepare(long ofLoadId, IncomingRows incoming) throws RocksDBException, IOException {
-        begin(ofLoadId);
-        finishRound(incoming);
+    void prepare(Publish publish, List<Path> stagedFiles) throws RocksDBException, IOException {
+        begin(publish, stagedFiles);
+        finishRound(publish);
         for (int i = 0; i < ROUNDS_MAX && (rounds == 0 || unexportedBytes() > SMALL_ROUND_BYTES); i++) {
-            exportRest(ofLoadId, incoming);
+            exportRest(publish, stagedFiles);
         }
     }
 
     /** Exports all writes so far. */
-    void exportRest(long ofLoadId, IncomingRows incoming) throws RocksDBException, IOException {
-        begin(ofLoadId);
-        finishRound(incoming);
-        exportFile(incoming);
-        finishRound(incoming);
+    void exportRest(Publish publish, List<Path> stagedFiles) throws RocksDBException, IOException {
+        begin(publish, stagedFiles);
+        finishRound(publish);
+        exportFile(publish);
+        finishRound(publish);
     }
 
-    private void finishRound(IncomingRows incoming) throws RocksDBException, IOException {
+    private void finishRound(Publish publish) throws RocksDBException, IOException {
         while (round != null) {
-            exportFile(incoming);
+            exportFile(publish);
         }
     }
 
@@ -189,107 +172,128 @@ final class KeptWrites {
     }
 
     /** Writes the next file of the round in progress, or the first of a new round. */
-    private void exportFile(IncomingRows incoming) throws RocksDBException, IOException {
+    private void exportFile(Publish publish) throws RocksDBException, IOException {
         Round current = round;
         if (current == null) {
             current = new Round(history.cut(), new byte[0], estimateNextRound());
             round = current;
-            roundStart = exported.size();
         }
         files.createDirectories(directory);
         Path file = directory.resolve(String.format(Locale.ROOT, "%06d.sst", fileCount));
-        try (HistoryCursor writes = new HistoryCursor(
-                        database,
-                        incoming.rule()::counts,
-                        fromMs,
-                        exportedThrough.decree(),
-                        current.through().decree(),
-                        current.nextKey());
-                SstOutput output = new SstOutput(database, file)) {
-            long bytes = 0;
-            List<byte[]> deleted = new ArrayList<>();
-            RowChange write = writes.next();
-            for (;
-                    write != null && bytes < fileBytesMax && deleted.size() < ENTITIES_PER_FILE_MAX;
-                    write = writes.next()) {
-                RowChange kept = incoming.rule().keep(write, writes.timeMs());
-                if (kept != null) {
-                    output.write(kept.key(), database.storedValueOf(kept));
-                }
-                if (write.deletesEntity()) {
-                    deleted.add(EntityTombstone.entityOf(write.key()));
-                }
-                bytes += HistoryStore.bytesOf(write);
-            }
+        try (SstOutput output = new SstOutput(database, file)) {
+            Batch batch = new Batch(fileBytesMax, output);
+            Progress progress =
+                    replay(publish, exportedThrough.decree(), current.through().decree(), current.nextKey(), batch);
             long diskBytes = output.finish().isPresent() ? Files.size(file) : 0;
-            List<Path> undoing = export(incoming.undo(deleted), file);
-            exported.addAll(roundStart, undoing);
-            roundStart += undoing.size();
+            writeCount += progress.writes();
             if (diskBytes > 0) {
                 exported.add(file);
-                exportedBytes += bytes;
+                exportedBytes += batch.bytes;
                 fileCount++;
             }
-            if (write == null) {
-                exportedThrough = current.through();
-                round = null;
-                if (rounds++ == 0) {
-                    writtenBytesAtStart = exportedThrough.writtenBytes();
-                }
-            } else {
-                round = new Round(current.through(), write.key(), Math.max(0, current.diskBytes() - diskBytes));
+            if (progress.nextKey() != null) {
+                round = new Round(current.through(), progress.nextKey(), Math.max(0, current.diskBytes() - diskBytes));
+                return;
             }
+        }
+        exportedThrough = current.through();
+        round = null;
+        if (rounds++ == 0) {
+            writtenBytesAtStart = exportedThrough.writtenBytes();
         }
     }
 
-    private List<Path> export(List<IncomingRows.Run> runs, Path prefix) throws RocksDBException, IOException {
-        List<Path> written = new ArrayList<>();
-        for (IncomingRows.Run run : runs) {
-            try (SstOutput output = new SstOutput(database, Path.of(prefix + ".undo" + written.size()))) {
-                run.writeTo((key, value) -> {
-                    output.write(key, value);
-                    return true;
-                });
-                output.finish().ifPresent(written::add);
+    /** How far a replay came; {@code nextKey} is null if it is complete. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    private record Progress(byte @Nullable [] nextKey, long writes) {}
+
+    /** Replays the segments that begin after one decree, and at or before the other. */
+    private Progress replay(Publish publish, long afterDecree, long throughDecree, byte[] firstKey, Batch output)
+            throws RocksDBException, IOException {
+        try (ReplayRows rows = new ReplayRows(database)) {
+            // The hidden generation of a replace would not do, because it has taken the earlier rounds.
+            StoredRows incoming = publish.mode() == LoadMode.ROLLBACK
+                    ? rows.of(generations.require(publish.rollbackTo()))
+                    : rows.of(stagedRanges);
+            WriteReplay replay = new WriteReplay(
+                    publish, history.state(), history.periods(), incoming, rows.of(generations.current()));
+            try (HistoryCursor writes =
+                    new HistoryCursor(database, replay::counts, fromMs, afterDecree, throughDecree)) {
+                return new Progress(replay.run(writes.ofRound(), writes::all, firstKey, output), replay.writeCount());
+            }
+        } catch (AscendingSeeker.Failure e) {
+            throw e.error();
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
+        }
+    }
+
+    /** Takes changes up to a size, into a file or else into memory. */
+    private final class Batch implements WriteReplay.Output {
+        private final long bytesMax;
+        private final @Nullable SstOutput file;
+        private final List<RowChange> changes = new ArrayList<>();
+        private long bytes;
+
+        Batch(long bytesMax, @Nullable SstOutput file) {
+            this.bytesMax = bytesMax;
+            this.file = file;
+        }
+
+        @Override
+        public boolean accept(RowChange change) {
+            if (bytes >= bytesMax) {
+                return false;
+            }
+            bytes += HistoryStore.bytesOf(change);
+            expiries.onWritten(List.of(change));
+            try {
+                if (file == null) {
+                    changes.add(change);
+                } else {
+                    file.write(change.key(), database.storedValueOf(change));
+                }
+                return true;
+            } catch (RocksDBException e) {
+                throw new AscendingSeeker.Failure(e);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
             }
         }
-        return written;
     }
 
     /** The writes since the last round; empty if they are too many to hold in memory. No write may be applied meanwhile. */
-    Optional<List<RowChange>> findRest(long ofLoadId, IncomingRows incoming) throws RocksDBException, IOException {
-        begin(ofLoadId);
-        finishRound(incoming);
-        List<RowChange> rest = new ArrayList<>();
-        long bytes = 0;
-        try (HistoryCursor writes = new HistoryCursor(
-                database, incoming.rule()::counts, fromMs, exportedThrough.decree(), Long.MAX_VALUE, new byte[0])) {
-            for (RowChange write = writes.next(); write != null; write = writes.next()) {
-                RowChange kept = incoming.rule().keep(write, writes.timeMs());
-                if (kept != null) {
-                    bytes += HistoryStore.bytesOf(kept);
-                    rest.add(kept);
-                }
-                if (bytes > MEMORY_BYTES_MAX) {
-                    return Optional.empty();
-                }
-            }
+    Optional<List<RowChange>> findRest(Publish publish, List<Path> stagedFiles) throws RocksDBException, IOException {
+        begin(publish, stagedFiles);
+        finishRound(publish);
+        Batch rest = new Batch(MEMORY_BYTES_MAX, null);
+        Progress progress = replay(publish, exportedThrough.decree(), Long.MAX_VALUE, new byte[0], rest);
+        if (progress.nextKey() != null) {
+            return Optional.empty();
         }
-        List<byte[]> deleted = rest.stream()
-                .filter(RowChange::deletesEntity)
-                .map(write -> EntityTombstone.entityOf(write.key()))
-                .toList();
-        List<RowChange> all = new ArrayList<>();
-        AtomicLong total = new AtomicLong(bytes);
-        for (IncomingRows.Run run : incoming.undo(deleted)) {
-            run.writeTo((key, value) -> {
-                RowChange change = new RowChange(key, value);
-                all.add(change);
-                return total.addAndGet(HistoryStore.bytesOf(change)) <= MEMORY_BYTES_MAX;
-            });
+        writeCount += progress.writes();
+        return Optional.of(rest.changes);
+    }
+
+    /** See {@link EngineStaging#previewKeptWrites}. */
+    Optional<EngineStaging.KeptPage> preview(long ofLoadId, byte[] fromKey) throws RocksDBException, IOException {
+        Publish publish = preparing;
+        if (publish == null || loadId != ofLoadId || isStaleFor(ofLoadId)) {
+            return Optional.empty();
         }
-        all.addAll(rest);
-        return total.get() > MEMORY_BYTES_MAX ? Optional.empty() : Optional.of(all);
+        Batch page = new Batch(SMALL_ROUND_BYTES, null);
+        return Optional.of(new EngineStaging.KeptPage(
+                page.changes, replay(publish, 0, Long.MAX_VALUE, fromKey, page).nextKey()));
+    }
+
+    /** The number of writes that were exported since the last restart. A key that was written in several rounds counts in each. */
+    long writeCount() {
+        return writeCount;
+    }
+
+    /** No exported row expires earlier. */
+    long firstExpiry() {
+        return expiries.first();
     }
 
     /** The exported files that have not been taken. */
@@ -312,6 +316,8 @@ final class KeptWrites {
         rounds = 0;
         exportedBytes = 0;
         fileCount = 0;
+        writeCount = 0;
+        expiries = new ExpiryBound(TableMetadata.NO_EXPIRY);
     }
 
     /** Forgets the export and its pin. No hidden generation may hold exported writes afterwards. */
@@ -325,7 +331,8 @@ final class KeptWrites {
         files.deleteTree(directory);
     }
 
-    private void begin(long ofLoadId) throws IOException {
+    private void begin(Publish publish, List<Path> stagedFiles) throws RocksDBException, IOException {
+        long ofLoadId = publish.loadId();
         WriteHistory state = history.state();
         if (!state.isPinnedFor(ofLoadId)) {
             throw new EngineException(directory + ": the write history is no longer pinned for load " + ofLoadId);
@@ -334,8 +341,18 @@ final class KeptWrites {
             files.deleteTree(directory);
             restart();
             fromMs = state.pinFromMs();
-            isTracked = history.periods().isTracked();
+            preparing = publish;
+            periods = history.periods();
+            staged = List.of();
+            stagedRanges.clear();
             loadId = ofLoadId;
+        }
+        if (!staged.equals(stagedFiles)) {
+            stagedRanges.clear();
+            for (Path file : stagedFiles) {
+                FileKeyRange.ofFile(file, database.fileOptions(file)).ifPresent(range -> stagedRanges.put(file, range));
+            }
+            staged = List.copyOf(stagedFiles);
         }
     }
 }

@@ -1,5 +1,7 @@
 package dev.sluice.replica.engine;
 
+import dev.sluice.replica.history.HistoryStore;
+
 /**
  * The parts of a {@link RocksEngine} that use its database. They are reachable only through a pin, which keeps the database open. A new
  * part that holds the database belongs here, not in a field of {@link EngineCore}.

@@ -3,6 +3,11 @@ package dev.sluice.replica.engine;
 import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.bulkload.table.TableMetadata;
 import dev.sluice.common.file.NewerFormatException;
+import dev.sluice.replica.history.GuardedWrites;
+import dev.sluice.replica.history.HistoryDatabase;
+import dev.sluice.replica.history.ServingOrder;
+import dev.sluice.replica.history.ServingPeriods;
+import dev.sluice.replica.history.WriteHistory;
 import dev.sluice.replica.mutation.Change.RowChange;
 import java.io.IOException;
 import java.io.InputStream;
@@ -30,6 +35,7 @@ import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.LiveFileMetaData;
+import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.ReadTier;
@@ -42,7 +48,7 @@ import org.rocksdb.WriteOptions;
  * An open RocksDB with one column family per generation, the family {@code internal} for metadata, and the default family for the
  * write history. RocksDB's WAL is disabled, and the families are flushed atomically.
  */
-final class RocksDatabase implements AutoCloseable {
+final class RocksDatabase implements HistoryDatabase, AutoCloseable {
     static final long FORMAT_VERSION = 1;
 
     private static final String INTERNAL = "internal";
@@ -242,7 +248,8 @@ final class RocksDatabase implements AutoCloseable {
         }
     }
 
-    RocksDB db() {
+    @Override
+    public RocksDB db() {
         return db;
     }
 
@@ -379,12 +386,13 @@ final class RocksDatabase implements AutoCloseable {
         return settings.files();
     }
 
-    /** Fails with status {@code Incomplete} where a block is not in the cache. */
-    ReadOptions readFromMemory() {
+    @Override
+    public ReadOptions readFromMemory() {
         return readFromMemory;
     }
 
-    ReadOptions readOptions() {
+    @Override
+    public ReadOptions readOptions() {
         return readAll;
     }
 
@@ -438,7 +446,8 @@ final class RocksDatabase implements AutoCloseable {
         return stored == null ? Optional.empty() : ServingOrder.decode(stored, read(Fact.PUBLISHED_LOAD));
     }
 
-    void put(WriteBatch batch, WriteHistory state) throws RocksDBException {
+    @Override
+    public void put(WriteBatch batch, WriteHistory state) throws RocksDBException {
         batch.put(internal, WRITE_HISTORY, state.encode());
     }
 
@@ -447,12 +456,14 @@ final class RocksDatabase implements AutoCloseable {
         put(batch, Fact.GUARDED_WRITES_SUPERSEDED_BY, writes.supersededBy());
     }
 
-    ServingPeriods readServingPeriods() throws RocksDBException {
+    @Override
+    public ServingPeriods readServingPeriods() throws RocksDBException {
         byte @Nullable [] stored = db.get(internal, readAll, SERVING_PERIODS);
-        return stored == null ? ServingPeriods.NONE : ServingPeriods.decode(stored);
+        return stored == null ? ServingPeriods.none() : ServingPeriods.decode(stored);
     }
 
-    void put(WriteBatch batch, ServingPeriods periods) throws RocksDBException {
+    @Override
+    public void put(WriteBatch batch, ServingPeriods periods) throws RocksDBException {
         if (periods.isTracked()) {
             batch.put(internal, SERVING_PERIODS, periods.encode());
         }
@@ -462,15 +473,24 @@ final class RocksDatabase implements AutoCloseable {
         batch.put(internal, SERVING_ORDER, order.encode(publishedLoadId));
     }
 
-    /** The family of {@link HistoryStore}; empty in an app that keeps no writes. */
-    ColumnFamilyHandle history() {
+    @Override
+    public ColumnFamilyHandle history() {
         return history;
     }
 
-    /** Reads the current state of the write history, or the flushed one. */
-    WriteHistory readHistory(boolean persisted) throws RocksDBException {
+    @Override
+    public WriteHistory readHistory(boolean persisted) throws RocksDBException {
         byte @Nullable [] stored = db.get(internal, persisted ? readPersisted : readAll, WRITE_HISTORY);
         return stored == null ? WriteHistory.NONE : WriteHistory.decode(stored);
+    }
+
+    @Override
+    public void compactHistoryEagerly(boolean eagerly) throws RocksDBException {
+        db.setOptions(
+                history,
+                MutableColumnFamilyOptions.builder()
+                        .setLevel0FileNumCompactionTrigger(eagerly ? 1 : RocksSettings.LEVEL0_COMPACTION_FILES)
+                        .build());
     }
 
     /** Blocks during a write stall. */
@@ -478,8 +498,8 @@ final class RocksDatabase implements AutoCloseable {
         db.write(writeOptions, batch);
     }
 
-    /** Fails with status {@code Incomplete} where {@link #write} would block. */
-    void writeWithoutWaiting(WriteBatch batch) throws RocksDBException {
+    @Override
+    public void writeWithoutWaiting(WriteBatch batch) throws RocksDBException {
         db.write(writeOrNot, batch);
     }
 

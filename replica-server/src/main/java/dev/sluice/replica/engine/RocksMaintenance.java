@@ -37,7 +37,7 @@ interface RocksMaintenance extends EngineMaintenance, RocksReader, RocksCompacti
                     removed++;
                     freedBytes += key.length + value.length;
                 } else if (value.length > StoredValue.HEADER_BYTES) {
-                    // Keep the header: a behind load and a KeepRule must tell an expired row from a deleted one.
+                    // Keep the header: a behind load and the KeepRule must tell an expired row from a deleted one.
                     batch.put(target.handle(), key, Arrays.copyOf(value, StoredValue.HEADER_BYTES));
                     removed++;
                     freedBytes += value.length - StoredValue.HEADER_BYTES;

@@ -2,6 +2,9 @@ package dev.sluice.replica.engine;
 
 import dev.sluice.replica.engine.Generation.Family;
 import dev.sluice.replica.engine.NativeRefCount.Pin;
+import dev.sluice.replica.history.AscendingSeeker;
+import dev.sluice.replica.history.HistoryCursor;
+import dev.sluice.replica.history.WriteHistory;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 
@@ -49,8 +52,11 @@ interface RocksReader extends EngineReader, EngineCore.Role {
         return core().call("the write history cannot be read", open -> {
             WriteHistory state = open.history().state();
             long fromMs = state.isRecording() ? state.sinceMs() : Long.MAX_VALUE;
-            try (HistoryCursor writes = new HistoryCursor(open.database(), fromMs)) {
-                return EngineDigest.of(state, writes);
+            try (HistoryCursor writes =
+                    new HistoryCursor(open.database(), write -> write.timeMs() >= fromMs, fromMs, 0, Long.MAX_VALUE)) {
+                return EngineDigest.of(state, writes.all());
+            } catch (AscendingSeeker.Failure e) {
+                throw e.error();
             }
         });
     }

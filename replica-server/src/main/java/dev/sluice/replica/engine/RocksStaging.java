@@ -46,6 +46,18 @@ interface RocksStaging extends EngineStaging, RocksMaintenance {
     }
 
     @Override
+    default Optional<KeptPage> previewKeptWrites(long loadId, byte[] fromKey) {
+        return core().call("the writes that load " + loadId + " keeps cannot be read", open -> {
+            core().publishing.lock();
+            try {
+                return open.ingestion().keptWrites().preview(loadId, fromKey);
+            } finally {
+                core().publishing.unlock();
+            }
+        });
+    }
+
+    @Override
     default void discardPrepared() {
         try (Pin<OpenEngine> open = core().parts.tryPin()) {
             if (open == null) {

@@ -1,5 +1,10 @@
 package dev.sluice.replica.engine;
 
+import dev.sluice.replica.history.GenerationInfo;
+import dev.sluice.replica.history.GuardedWrites;
+import dev.sluice.replica.history.ServingOrder;
+import dev.sluice.replica.history.ServingPeriods;
+import dev.sluice.replica.history.WriteHistory;
 import java.util.ArrayList;
 import java.util.List;
 import org.rocksdb.RocksDBException;

@@ -4,6 +4,13 @@ import dev.sluice.replica.engine.Generation.Family;
 import dev.sluice.replica.engine.NativeRefCount.Pin;
 import dev.sluice.replica.engine.RocksDatabase.Fact;
 import dev.sluice.replica.engine.StepListener.Step;
+import dev.sluice.replica.history.EntityExpiry;
+import dev.sluice.replica.history.GuardedWrites;
+import dev.sluice.replica.history.HistoryStore;
+import dev.sluice.replica.history.ServingOrder;
+import dev.sluice.replica.history.ServingPeriods;
+import dev.sluice.replica.history.WriteHistory;
+import dev.sluice.replica.history.WriteLedger;
 import dev.sluice.replica.mutation.Change.HistoryMark;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
@@ -41,14 +48,17 @@ interface RocksWriter extends EngineWriter, EngineCore.Role {
             add(batch, target.get(), rows);
             core().expiries.onWritten(rows);
             database.putDecree(batch, decree, core().expiries.first());
-            long writes = applied.writesSinceSwitch() + rows.size();
+
+            long writes = applied.writesSinceSwitch()
+                    + EntityExpiry.clientWrites(rows).size();
+            long writeMs = servingPeriods().writeTimeMs(timeMs, history());
             boolean counts = countsWrites(target.get().generation());
             if (counts) {
                 database.put(batch, Fact.WRITES_SINCE_SWITCH, writes);
             }
-            boolean isNewest = !rows.isEmpty() && timeMs > applied.lastWriteMs();
+            boolean isNewest = !rows.isEmpty() && writeMs > applied.lastWriteMs();
             if (isNewest) {
-                database.put(batch, Fact.LAST_WRITE, timeMs);
+                database.put(batch, Fact.LAST_WRITE, writeMs);
             }
             GuardedWrites guarded = applied.guardedWrites().after(rows, timeMs, history());
             if (!guarded.equals(applied.guardedWrites())) {
@@ -63,7 +73,7 @@ interface RocksWriter extends EngineWriter, EngineCore.Role {
                 applied.setWritesSinceSwitch(writes);
             }
             if (isNewest) {
-                applied.setLastWriteMs(timeMs);
+                applied.setLastWriteMs(writeMs);
             }
             applied.setGuardedWrites(guarded);
             pin.get().ingestion().onWritten(rows);
@@ -98,7 +108,8 @@ interface RocksWriter extends EngineWriter, EngineCore.Role {
                 WriteBatch batch = new WriteBatch()) {
             RocksDatabase database = pin.get().database();
             database.putDecree(batch, decree, core().expiries.first());
-            pin.get().history().writeMark(batch, history().after(mark, timeMs), ServingPeriods.after(mark, this));
+            WriteHistory next = history().after(mark, timeMs);
+            pin.get().history().writeMark(batch, next, ServingPeriods.after(mark, this, next));
             core().applied.onApplied(decree);
             core().steps.reached(Step.APPLIED);
         } catch (RocksDBException e) {
@@ -131,9 +142,9 @@ interface RocksWriter extends EngineWriter, EngineCore.Role {
                     if (!guarded.equals(applied.guardedWrites())) {
                         database.put(batch, guarded);
                     }
-                    loadedExpiry = expiries.of(publish, staged, recorded.isRecording());
+                    loadedExpiry = expiries.of(publish, staged);
                     expiries.lower(loadedExpiry);
-                    if (countsWrites(next)) {
+                    if (countsWrites(next) || publish.keepsLedger()) {
                         writes += ingestion.rowsAdded(publish, staged);
                         database.put(batch, Fact.WRITES_SINCE_SWITCH, writes);
                     }
@@ -143,16 +154,25 @@ interface RocksWriter extends EngineWriter, EngineCore.Role {
                     }
                     Ingestion.Result result = ingestion.ingestIfNeeded(publish, staged);
                     next = result.generation();
+                    loadedExpiry = Math.min(loadedExpiry, result.firstKeptExpiry());
+                    expiries.lower(loadedExpiry);
                     try (Pin<Family> target = next.pin()) {
                         add(batch, target.get(), result.lastWrites());
                     }
-                    if (recorded.isRecording()) {
-                        recorded = recorded.after(
-                                publish, timeMs, generations.current().id(), next.id());
+                    recorded = recorded.after(
+                            publish,
+                            timeMs,
+                            lastWriteMs(),
+                            generations.current().id(),
+                            next.id());
+                    if (!recorded.equals(history.state())) {
                         database.put(batch, recorded);
                     }
                     served = ServingPeriods.after(
-                            publish, this, recorded, next.id(), writes - applied.writesSinceSwitch());
+                            publish,
+                            this,
+                            new ServingPeriods.PublishResult(
+                                    recorded, next.id(), writes - applied.writesSinceSwitch(), result.keptWrites()));
                     database.put(batch, served);
                     order = order.after(
                             publish, generations.ids(), generations.current().id(), next.id());
@@ -192,9 +212,11 @@ interface RocksWriter extends EngineWriter, EngineCore.Role {
         open.compaction().cancel(); // it works on a generation that is no longer current
     }
 
-    /** The write count matters only for a rollback, which is impossible before the first generation switch. */
+    /** Without a ledger, the write count matters only for a rollback, which is impossible before the first generation switch. */
     private boolean countsWrites(Generation target) {
-        return target.id() != 0 || core().generations.ids().size() > 1;
+        return servingPeriods() instanceof WriteLedger
+                || target.id() != 0
+                || core().generations.ids().size() > 1;
     }
 
     private void requireNext(long decree) {
@@ -206,6 +228,9 @@ interface RocksWriter extends EngineWriter, EngineCore.Role {
 
     private static void add(WriteBatch batch, Family target, List<RowChange> rows) throws RocksDBException {
         for (RowChange row : rows) {
+            if (EntityExpiry.isMarker(row)) {
+                continue;
+            }
             byte[] value = target.database().storedValueOf(row);
             if (value == null) {
                 batch.delete(target.handle(), row.key());

@@ -37,17 +37,29 @@ public sealed interface Change {
      *     since, and the history then reaches back to this time
      * @param pinLoadId the load whose publish keeps the writes at or after {@code pinFromMs}; 0 for none
      * @param tracksPeriods replicas track which generations have which writes from here on, if they do not already
+     * @param keepsLedger replicas keep a write ledger instead from here on, if they do not already
      */
-    record HistoryMark(boolean records, long trimBeforeMs, long pinLoadId, long pinFromMs, boolean tracksPeriods)
+    record HistoryMark(
+            boolean records,
+            long trimBeforeMs,
+            long pinLoadId,
+            long pinFromMs,
+            boolean tracksPeriods,
+            boolean keepsLedger)
             implements Mark {
         /** A mark of format version 7. */
         public HistoryMark(boolean records, long trimBeforeMs, long pinLoadId, long pinFromMs) {
-            this(records, trimBeforeMs, pinLoadId, pinFromMs, false);
+            this(records, trimBeforeMs, pinLoadId, pinFromMs, false, false);
         }
 
         /** The same mark in format version 8. */
         public HistoryMark trackingPeriods() {
-            return new HistoryMark(records, trimBeforeMs, pinLoadId, pinFromMs, true);
+            return new HistoryMark(records, trimBeforeMs, pinLoadId, pinFromMs, true, keepsLedger);
+        }
+
+        /** The same mark in format version 11. */
+        public HistoryMark keepingLedger() {
+            return new HistoryMark(records, trimBeforeMs, pinLoadId, pinFromMs, true, true);
         }
 
         @Override
@@ -68,6 +80,7 @@ public sealed interface Change {
      * @param isRestore the load fills a restored app: a generation that it replaces was never served, and the write history restarts
      * @param tracksPeriods as in {@link HistoryMark}
      * @param keepsEntitiesDeleted mode {@code behind} adds no field to an entity that has a tombstone. Older servers would add them
+     * @param keepsLedger as in {@link HistoryMark}
      */
     record Publish(
             long loadId,
@@ -77,11 +90,12 @@ public sealed interface Change {
             long timeMs,
             boolean isRestore,
             boolean tracksPeriods,
-            boolean keepsEntitiesDeleted)
+            boolean keepsEntitiesDeleted,
+            boolean keepsLedger)
             implements Mark {
         /** A publish that is not part of a restore. */
         public Publish(long loadId, LoadMode mode, long epoch, String manifestDigest, long timeMs) {
-            this(loadId, mode, epoch, manifestDigest, timeMs, false, false, false);
+            this(loadId, mode, epoch, manifestDigest, timeMs, false, false, false, false);
         }
 
         /** A publish whose time equals its epoch, as in all formats before 7. */
@@ -96,17 +110,33 @@ public sealed interface Change {
 
         /** The same publish as part of a restore. */
         public Publish asRestore() {
-            return new Publish(loadId, mode, epoch, manifestDigest, timeMs, true, tracksPeriods, keepsEntitiesDeleted);
+            return new Publish(
+                    loadId,
+                    mode,
+                    epoch,
+                    manifestDigest,
+                    timeMs,
+                    true,
+                    tracksPeriods,
+                    keepsEntitiesDeleted,
+                    keepsLedger);
         }
 
         /** The same publish in format version 8. */
         public Publish trackingPeriods() {
-            return new Publish(loadId, mode, epoch, manifestDigest, timeMs, isRestore, true, keepsEntitiesDeleted);
+            return new Publish(
+                    loadId, mode, epoch, manifestDigest, timeMs, isRestore, true, keepsEntitiesDeleted, keepsLedger);
         }
 
         /** The same publish in format version 10. */
         public Publish keepingEntitiesDeleted() {
-            return new Publish(loadId, mode, epoch, manifestDigest, timeMs, isRestore, tracksPeriods, true);
+            return new Publish(
+                    loadId, mode, epoch, manifestDigest, timeMs, isRestore, tracksPeriods, true, keepsLedger);
+        }
+
+        /** The same publish in format version 11. */
+        public Publish keepingLedger() {
+            return new Publish(loadId, mode, epoch, manifestDigest, timeMs, isRestore, true, true, true);
         }
 
         /** Returns the target generation of a rollback. */

@@ -119,11 +119,14 @@ public final class MutationCodec {
             if (publish.keepsEntitiesDeleted()) {
                 wire.setKeepsEntitiesDeleted(true);
             }
-            body.setPublish(wire);
+            body.setPublish(publish.keepsLedger() ? wire.setKeepsLedger(true) : wire);
         } else if (change instanceof EpochMark mark) {
             body.setKind(EPOCH_MARK).setEpoch(mark.epoch());
         } else if (change instanceof HistoryMark mark) {
             var wire = new HistoryMutation(mark.records(), mark.trimBeforeMs(), mark.pinLoadId(), mark.pinFromMs());
+            if (mark.keepsLedger()) {
+                wire.setKeepsLedger(true);
+            }
             body.setKind(HISTORY_MARK).setHistory(mark.tracksPeriods() ? wire.setTracksPeriods(true) : wire);
         }
         return body;
@@ -147,7 +150,8 @@ public final class MutationCodec {
                     publish.isSetTimeMs() ? publish.getTimeMs() : publish.getEpoch(),
                     publish.isRestore(),
                     publish.isTracksPeriods(),
-                    publish.isKeepsEntitiesDeleted());
+                    publish.isKeepsEntitiesDeleted(),
+                    publish.isKeepsLedger());
         }
         if (body.isSetKind() && body.getKind() == EPOCH_MARK) {
             return new EpochMark(body.getEpoch());
@@ -163,7 +167,8 @@ public final class MutationCodec {
                     mark.getTrimBeforeMs(),
                     mark.getPinLoadId(),
                     mark.getPinFromMs(),
-                    mark.isTracksPeriods());
+                    mark.isTracksPeriods(),
+                    mark.isKeepsLedger());
         }
         if (body.isSetKind()) {
             NewerFormatException newer = new NewerFormatException("a mutation of kind", body.getKind(), HISTORY_MARK);

@@ -64,7 +64,9 @@ record EntityWriteHandler(Function<Gpid, Executor> reads, Clock clock) {
             responder.fail(ErrorCode.ERR_PARENT_PARTITION_MISUSED);
             return;
         }
-        EntityWrite write = new EntityWrite(operations, rules.values(), rules.history(), responder::reserveReplyBytes);
+
+        EntityWrite write = new EntityWrite(
+                operations, rules.values(), replica.format10Expiry(rules.history()), responder::reserveReplyBytes);
         operations.forEach(each -> count(replica, each));
         responder.chargeRequestBytes(write.queuedBytesMax());
         replica.write(write, reads.apply(replica.gpid()), deadlineMs, (decree, error) -> {

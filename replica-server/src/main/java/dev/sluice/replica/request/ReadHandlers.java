@@ -22,6 +22,7 @@ import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.EngineSnapshot;
 import dev.sluice.replica.engine.EntityCount;
 import dev.sluice.replica.engine.ReadableRows;
+import dev.sluice.replica.mutation.Change.RowChange;
 import dev.sluice.replica.traffic.RequestKind;
 import dev.sluice.wire.Blob;
 import dev.sluice.wire.data.BatchGetRequest;
@@ -34,12 +35,15 @@ import dev.sluice.wire.data.FullKey;
 import dev.sluice.wire.data.KeyValue;
 import dev.sluice.wire.data.MultiGetRequest;
 import dev.sluice.wire.data.MultiGetResponse;
+import dev.sluice.wire.data.PreviewLoadRequest;
+import dev.sluice.wire.data.PreviewLoadResponse;
 import dev.sluice.wire.data.ReadResponse;
 import dev.sluice.wire.data.ScanResponse;
 import dev.sluice.wire.data.TtlResponse;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -195,6 +199,14 @@ final class ReadHandlers {
         on(
                 handlers,
                 RequestKind.SCAN,
+                DataRpcs.PREVIEW_LOAD,
+                (request, rules, partition) -> true,
+                (replica, rows, rules, request, memory) -> preview(replica, request, memory),
+                reply -> bytesOf(reply.getChanges()),
+                false);
+        on(
+                handlers,
+                RequestKind.SCAN,
                 DataRpcs.GET_SCANNER,
                 ReadRouting.SCAN,
                 (replica, rows, rules, request, memory) -> withServerAddress(
@@ -255,6 +267,22 @@ final class ReadHandlers {
                 rpc,
                 Access.CLIENTS,
                 handler(kind, rpc, routing, reading, bytesOf, isForeground, ReadSubmitter.AT_ONCE));
+    }
+
+    private static PreviewLoadResponse preview(
+            Replica replica, PreviewLoadRequest request, ReplyMemoryReserver memory) {
+        PreviewLoadResponse reply = new PreviewLoadResponse();
+        replica.engine()
+                .previewKeptWrites(request.getLoadId(), request.getFromKey().bytes())
+                .ifPresent(page -> {
+                    for (RowChange change : page.changes()) {
+                        byte[] value = Objects.requireNonNullElse(change.value(), new byte[0]);
+                        memory.reserveRow((long) change.key().length + value.length);
+                        reply.addToChanges(new KeyValue(Blob.of(change.key()), Blob.of(value)));
+                    }
+                    reply.setIsPrepared(true).setNextKey(page.nextKey() == null ? null : Blob.of(page.nextKey()));
+                });
+        return reply;
     }
 
     /** Each part is admitted, throttled, read and counted like a batch_get to its partition. */

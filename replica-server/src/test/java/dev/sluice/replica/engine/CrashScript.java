@@ -7,6 +7,7 @@ import static dev.sluice.replica.engine.EngineContract.replacement;
 import static dev.sluice.replica.engine.EngineContract.rollback;
 
 import dev.sluice.common.file.FileSystem;
+import dev.sluice.replica.history.GenerationInfo;
 import dev.sluice.replica.mutation.Change;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
@@ -51,11 +52,7 @@ final class CrashScript {
     static final class CrashException extends RuntimeException {}
 
     /** The contents of an engine. */
-    record Found(
-            long decree,
-            long publishedLoadId,
-            List<EngineStatus.GenerationInfo> generations,
-            SortedMap<String, String> rows) {
+    record Found(long decree, long publishedLoadId, List<GenerationInfo> generations, SortedMap<String, String> rows) {
         static Found in(Engine engine) {
             return new Found(
                     engine.appliedDecree(),

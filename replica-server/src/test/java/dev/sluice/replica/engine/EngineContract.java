@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.common.data.StoredValue;
-import dev.sluice.replica.engine.EngineStatus.GenerationInfo;
+import dev.sluice.replica.history.GenerationInfo;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
 import dev.sluice.testing.Effort;

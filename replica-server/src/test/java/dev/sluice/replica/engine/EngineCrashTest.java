@@ -8,6 +8,7 @@ import dev.sluice.common.file.testing.CrashableFileSystem;
 import dev.sluice.replica.engine.CrashScript.CrashException;
 import dev.sluice.replica.engine.CrashScript.Found;
 import dev.sluice.replica.engine.testing.InMemoryEngineFactory;
+import dev.sluice.replica.history.GenerationInfo;
 import dev.sluice.replica.mutation.Change.RowChange;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -48,7 +49,7 @@ final class EngineCrashTest {
                 .containsEntry("a", "loaded")
                 .containsEntry("b", "7")
                 .doesNotContainKey("x");
-        assertThat(end.generations()).containsExactly(new EngineStatus.GenerationInfo(0, true, 0));
+        assertThat(end.generations()).containsExactly(new GenerationInfo(0, true, 0));
         assertThat(uncrashed.steps()).contains("FLUSHED", "LINKED", "INGESTED", "TOKEN_WRITTEN", "RENAMED");
 
         int steps = uncrashed.steps().size();

@@ -12,6 +12,7 @@ import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.data.ValueFormat;
 import dev.sluice.common.rpc.EntityOperations;
 import dev.sluice.replica.atomic.EntityWrite;
+import dev.sluice.replica.atomic.Format10Expiry;
 import dev.sluice.replica.atomic.TableValueCodec;
 import dev.sluice.replica.mutation.Change.HistoryMark;
 import dev.sluice.replica.mutation.Change.Publish;
@@ -28,6 +29,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -45,6 +47,7 @@ final class EntityWriteTest {
     private final RocksEngineFactory factory = new RocksEngineFactory(EngineOptions.DEFAULT);
     private Engine engine;
     private int defaultTtl;
+    private @Nullable Format10Expiry format10;
 
     @BeforeEach
     void open() {
@@ -58,7 +61,7 @@ final class EntityWriteTest {
         factory.close();
     }
 
-    /** B.32, with more deletes than one file of kept writes takes. */
+    /** B.32, with many deletes. */
     @ParameterizedTest
     @EnumSource(names = {"MERGE", "REPLACE"})
     void deletesHoldAgainstAnOlderExportAndLeaveNoRow(LoadMode mode) throws IOException {
@@ -79,7 +82,7 @@ final class EntityWriteTest {
             staged = writer.finish();
         }
         mark(1);
-        Publish publish = new Publish(1, mode, 1, "").trackingPeriods().keepingEntitiesDeleted();
+        Publish publish = new Publish(1, mode, 1, "").keepingLedger();
 
         engine.preparePublish(publish, staged);
         engine.publish(engine.appliedDecree() + 1, NOW_MS, publish, staged);
@@ -109,7 +112,47 @@ final class EntityWriteTest {
     }
 
     @Test
-    void noExpiryFreezesALoadedRowOrEscapesTheDefaultTtl() {
+    void theDefaultTtlAppliesToNewEntitiesAndFieldsLiveAsLongAsTheirEntity() {
+        defaultTtl = 100;
+        List<EntityOperationResult> results = write(List.of(
+                operation(EntityOperationType.SET_FIELDS, "own", "a", "v"),
+                operation(EntityOperationType.READ, "own"),
+                operation(EntityOperationType.PERSIST, "own"),
+                operation(EntityOperationType.SET_FIELDS, "own", "b", "v"),
+                operation(EntityOperationType.READ, "own")));
+
+        assertThat(results.get(1).getRows())
+                .map(KeyValue::getExpireTsSeconds)
+                .containsExactly(StoredValue.expiryNow(NOW_MS) + 100);
+        assertThat(results.get(4).getRows())
+                .map(KeyValue::getExpireTsSeconds)
+                .containsExactly(StoredValue.NEVER, StoredValue.NEVER);
+    }
+
+    @Test
+    void operationsOfOneMillisecondAreKeptInOrder() {
+        write(List.of(
+                operation(EntityOperationType.SET_FIELDS, "hash", "old", "v"),
+                operation(EntityOperationType.EXPIRE, "hash").setNumber(NOW_MS + 5_000),
+                operation(EntityOperationType.DELETE, "hash"),
+                operation(EntityOperationType.SET_FIELDS, "hash", "new", "v"),
+                operation(EntityOperationType.SET_FIELDS, "expiring", "field", "v"),
+                operation(EntityOperationType.EXPIRE, "expiring").setNumber(NOW_MS + 5_000)));
+        mark(1);
+        engine.publish(
+                engine.appliedDecree() + 1, NOW_MS, new Publish(1, LoadMode.REPLACE, 1, "").keepingLedger(), List.of());
+
+        assertThat(write(List.of(
+                        operation(EntityOperationType.READ, "hash"), operation(EntityOperationType.READ, "expiring"))))
+                .flatMap(EntityOperationResult::getRows)
+                .map(KeyValue::getExpireTsSeconds)
+                .containsExactly(StoredValue.NEVER, StoredValue.expiryNow(NOW_MS) + 6);
+        assertThat(engine.firstExpiry()).isEqualTo(StoredValue.expiryNow(NOW_MS) + 6);
+    }
+
+    @Test
+    void inFormat10NoExpiryFreezesALoadedRowOrEscapesTheDefaultTtl() {
+        format10 = new Format10Expiry(History.ALWAYS);
         defaultTtl = 100;
         engine.apply(
                 2,
@@ -134,12 +177,12 @@ final class EntityWriteTest {
 
     private void mark(long pinLoadId) {
         engine.markHistory(
-                engine.appliedDecree() + 1, NOW_MS - 10, new HistoryMark(true, 0, pinLoadId, NOW_MS).trackingPeriods());
+                engine.appliedDecree() + 1, NOW_MS - 10, new HistoryMark(true, 0, pinLoadId, NOW_MS).keepingLedger());
     }
 
     private List<EntityOperationResult> write(List<EntityOperation> operations) {
-        EntityWrite write = new EntityWrite(
-                operations, new TableValueCodec(ValueFormat.V1, defaultTtl), History.ALWAYS, bytes -> {});
+        EntityWrite write =
+                new EntityWrite(operations, new TableValueCodec(ValueFormat.V1, defaultTtl), format10, bytes -> {});
         write.evaluateEarly(engine, NOW_MS);
         engine.apply(engine.appliedDecree() + 1, NOW_MS, write.accept());
         return write.results();

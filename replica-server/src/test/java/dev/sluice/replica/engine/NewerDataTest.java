@@ -10,7 +10,9 @@ import dev.sluice.bulkload.sst.SstOptions;
 import dev.sluice.bulkload.sst.SstWriter;
 import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.data.StoredValue;
+import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.replica.engine.testing.NewerDataOracle;
+import dev.sluice.replica.history.RollbackCheck;
 import dev.sluice.replica.mutation.Change;
 import dev.sluice.replica.mutation.Change.HistoryMark;
 import dev.sluice.replica.mutation.Change.Publish;
@@ -75,18 +77,22 @@ final class NewerDataTest {
             run.append(new Rows(List.of(new RowChange(storedKey("k2"), run.stored(value)))), List.of());
 
             run.oracle.replace(1, Map.of(), NewerDataOracle.NO_TIME);
-            run.publish(new Publish(1, LoadMode.REPLACE, 1, "").keepingEntitiesDeleted(), List.of());
+            run.publish(new Publish(1, LoadMode.REPLACE, 1, "").keepingLedger(), List.of());
             List<RowChange> delete = new ArrayList<>();
             run.deleteEntity(2, run.clockMs, delete);
             run.append(new Rows(delete), List.of());
 
-            run.mark(true, 0, 2, RollbackCheck.of(run.primary, 0).keepFromMs());
+            run.mark(
+                    true,
+                    0,
+                    2,
+                    RollbackCheck.of(run.primary, 0, FormatVersions.NEWEST).keepFromMs());
             run.oracle.rollBack(0, true);
-            run.publish(new Publish(2, LoadMode.ROLLBACK, 2, "0").keepingEntitiesDeleted(), List.of());
+            run.publish(new Publish(2, LoadMode.ROLLBACK, 2, "0").keepingLedger(), List.of());
 
             run.mark(true, 0, 3, exportMs);
             run.oracle.replace(3, Map.of(), exportMs);
-            run.publish(new Publish(3, LoadMode.REPLACE, 3, "").keepingEntitiesDeleted(), List.of());
+            run.publish(new Publish(3, LoadMode.REPLACE, 3, "").keepingLedger(), List.of());
             assertThat(run.liveRows(run.primary)).isEmpty();
         }
     }
@@ -240,7 +246,7 @@ final class NewerDataTest {
             }
             set.forEach((key, value) ->
                     rows.add(new RowChange(storedKey(key), value == null ? Tombstone.value() : stored(value))));
-            Publish publish = new Publish(++loadId, mode, loadId, "", PUBLISH_TIME_MS).keepingEntitiesDeleted();
+            Publish publish = new Publish(++loadId, mode, loadId, "", PUBLISH_TIME_MS).keepingLedger();
             List<Path> staged = writeSet(loadId, rows);
             long asOf = NewerDataOracle.NO_TIME;
             if (mode != LoadMode.BEHIND && random.nextInt(4) > 0) {
@@ -276,15 +282,17 @@ final class NewerDataTest {
         private void rollBack() throws InterruptedException {
             int age = random.nextInt(3) > 0 ? 1 : random.nextInt(1, generations.size());
             long target = generations.get(age);
-            RollbackCheck check = RollbackCheck.of(primary, target);
-            assertThat(RollbackCheck.of(engine, target)).as(this::describe).isEqualTo(check);
+            RollbackCheck check = RollbackCheck.of(primary, target, FormatVersions.NEWEST);
+            assertThat(RollbackCheck.of(engine, target, FormatVersions.NEWEST))
+                    .as(this::describe)
+                    .isEqualTo(check);
             boolean hidesNothing = check.writes() + check.mergedRows() == 0;
             if (age == 1 && replacedAtMs != 0) {
                 // The ordinary case must not be refused.
                 assertThat(hidesNothing).as(this::describe).isEqualTo(!isWrittenSinceReplace);
-                assertThat(check.refusal() == null)
-                        .as(this::describe)
-                        .isEqualTo(primary.history().sinceMs() <= replacedAtMs);
+                if (hidesNothing || primary.history().sinceMs() <= replacedAtMs) {
+                    assertThat(check.refusal()).as(this::describe).isNull();
+                }
             }
             String flag = List.of("", "--keep-writes", "--keep-writes", "--hide-writes")
                     .get(random.nextInt(4));
@@ -293,17 +301,18 @@ final class NewerDataTest {
                 steps.add("refused: roll back to " + target + " " + flag);
                 return;
             }
-            Publish publish =
-                    new Publish(++loadId, LoadMode.ROLLBACK, loadId, Long.toString(target)).keepingEntitiesDeleted();
+            Publish publish = new Publish(++loadId, LoadMode.ROLLBACK, loadId, Long.toString(target)).keepingLedger();
             if (keeps) {
-                mark(true, 0, loadId, check.keepFromMs());
+                mark(
+                        true,
+                        0,
+                        loadId,
+                        Math.max(check.keepFromMs(), primary.history().sinceMs()));
             }
             stage(publish, List.of(), !flag.isEmpty());
             steps.add("roll back to " + target + " " + flag);
-            if (!flag.equals("--hide-writes")) {
-                assertThat(oracle.mergedRowsLackedBy(target)).as(this::describe).isEmpty();
-            }
             if (flag.isEmpty()) {
+                assertThat(oracle.mergedRowsLackedBy(target)).as(this::describe).isEmpty();
                 assertThat(oracle.writesLackedBy(target)).as(this::describe).isEmpty();
             }
             oracle.rollBack(target, keeps);
@@ -325,7 +334,7 @@ final class NewerDataTest {
         }
 
         private void publish(Publish publish, List<Path> staged) throws InterruptedException {
-            append(publish.trackingPeriods(), staged);
+            append(publish, staged);
             replacedAtMs =
                     publish.mode() == LoadMode.REPLACE ? primary.history().clockMs() : 0;
             isWrittenSinceReplace = false;
@@ -341,7 +350,7 @@ final class NewerDataTest {
 
         private void mark(boolean records, long trimBeforeMs, long pinLoadId, long pinFromMs)
                 throws InterruptedException {
-            append(new HistoryMark(records, trimBeforeMs, pinLoadId, pinFromMs).trackingPeriods(), List.of());
+            append(new HistoryMark(records, trimBeforeMs, pinLoadId, pinFromMs).keepingLedger(), List.of());
         }
 
         private void append(Change change, List<Path> staged) throws InterruptedException {

@@ -6,8 +6,11 @@ import static dev.sluice.replica.engine.EngineContract.rows;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.bulkload.load.KeepWrites;
 import dev.sluice.common.data.StoredValue;
+import dev.sluice.replica.history.RollbackCheck;
+import dev.sluice.replica.history.ServingPeriods;
+import dev.sluice.replica.history.WriteHistory;
+import dev.sluice.replica.history.WriteLedger;
 import dev.sluice.replica.mutation.Change.HistoryMark;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
@@ -19,6 +22,8 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Publishes that keep newer writes, on RocksDB. */
 final class WriteHistoryTest {
@@ -37,7 +42,7 @@ final class WriteHistoryTest {
         history = history.after(new HistoryMark(true, 9_000, 7, 2_000), 10_000);
         assertThat(history.sinceMs()).isEqualTo(2_000);
         assertThat(history.isPinnedFor(7)).isTrue();
-        assertThat(history.after(new Publish(7, LoadMode.MERGE, 1, ""), 11_000, 0, 0)
+        assertThat(history.after(new Publish(7, LoadMode.MERGE, 1, ""), 11_000, 0, 0, 0)
                         .pinLoadId())
                 .isZero();
     }
@@ -51,9 +56,10 @@ final class WriteHistoryTest {
             long replacedAtMs = partition.timeMs;
 
             partition.mark(replacedAtMs, 0);
-            assertThat(RollbackCheck.of(partition.engine, 0)).isEqualTo(new RollbackCheck(0, 0, replacedAtMs, null));
+            assertThat(RollbackCheck.of(partition.engine, 0, 10))
+                    .isEqualTo(new RollbackCheck(0, 0, false, replacedAtMs, null));
             partition.mark(replacedAtMs + 1, 0);
-            assertThat(RollbackCheck.of(partition.engine, 0).refusal()).contains("reaches back only to");
+            assertThat(RollbackCheck.of(partition.engine, 0, 10).refusal()).contains("reaches back only to");
         }
     }
 
@@ -61,7 +67,7 @@ final class WriteHistoryTest {
     void theHistoryOfARestoredAppBeginsWithItsRestore() {
         WriteHistory history = WriteHistory.NONE.after(new HistoryMark(true, 1_000, 0, 0), 5_000);
         assertThat(history.sinceMs()).isEqualTo(1_000);
-        assertThat(history.after(new Publish(7, LoadMode.REPLACE, 1, "").asRestore(), 6_000, 0, 7)
+        assertThat(history.after(new Publish(7, LoadMode.REPLACE, 1, "").asRestore(), 6_000, 0, 0, 7)
                         .sinceMs())
                 .isEqualTo(6_000);
     }
@@ -134,7 +140,7 @@ final class WriteHistoryTest {
             partition.load(LoadMode.MERGE, Partition.START_MS + 1, put("b", "loaded"));
 
             assertThat(rows(partition.engine)).isEqualTo(Map.of("a", "written", "b", "loaded"));
-            assertThat(partition.engine.servingPeriods()).isEqualTo(ServingPeriods.NONE);
+            assertThat(partition.engine.servingPeriods()).isEqualTo(ServingPeriods.none());
         }
     }
 
@@ -157,18 +163,18 @@ final class WriteHistoryTest {
         try (Partition partition = new Partition()) {
             partition.load(LoadMode.REPLACE, 0, put("a", "loaded"));
             partition.write(put("a", "written"));
-            RollbackCheck ordinary = RollbackCheck.of(partition.engine, 0);
+            RollbackCheck ordinary = RollbackCheck.of(partition.engine, 0, 10);
             assertThat(ordinary.writes()).isOne();
             assertThat(ordinary.refusal()).isNull();
 
             partition.load(LoadMode.MERGE, 0, put("b", "merged"));
-            assertThat(RollbackCheck.of(partition.engine, 0).refusal()).isEqualTo(KeepWrites.HIDES_MERGED_ROWS);
+            assertThat(RollbackCheck.of(partition.engine, 0, 10).refusal()).contains("were merged");
 
             partition.rollBack(0);
             partition.rollBack(1);
             partition.isUpgraded = true;
             partition.mark(0, 0);
-            assertThat(RollbackCheck.of(partition.engine, 0).refusal()).contains("reaches back only to");
+            assertThat(RollbackCheck.of(partition.engine, 0, 10).refusal()).contains("reaches back only to");
         }
     }
 
@@ -179,10 +185,10 @@ final class WriteHistoryTest {
             partition.load(LoadMode.REPLACE, 0);
             partition.write(put("a", "written"));
             partition.load(LoadMode.REPLACE, partition.timeMs + 1, put("a", "exported"));
-            assertThat(RollbackCheck.of(partition.engine, 0).refusal()).contains("one generation at a time");
+            assertThat(RollbackCheck.of(partition.engine, 0, 10).refusal()).contains("a later replace has superseded");
 
             partition.rollBack(1);
-            assertThat(RollbackCheck.of(partition.engine, 0).refusal()).isNull();
+            assertThat(RollbackCheck.of(partition.engine, 0, 10).refusal()).isNull();
         }
     }
 
@@ -217,9 +223,61 @@ final class WriteHistoryTest {
     }
 
     @Test
-    void thePeriodsDoNotGrowWithLoadsAndRollbacksBeyondTheHistory() {
+    void theUpgradeKeepsDiscardedWritesDiscarded() {
         try (Partition partition = new Partition()) {
             partition.isUpgraded = true;
+            partition.mark(0, 0);
+            long asOfMs = partition.timeMs + 1;
+            partition.write(remove("a"));
+            partition.load(LoadMode.REPLACE, 0, put("a", "restored"));
+            partition.write(put("b", "written"));
+            partition.hasLedger = true;
+
+            assertThat(WriteLedger.of(partition.engine).oldestAsOfMs(partition.engine.history()))
+                    .isLessThan(asOfMs);
+            partition.load(LoadMode.REPLACE, asOfMs, put("a", "exported"));
+            assertThat(rows(partition.engine)).isEqualTo(Map.of("a", "exported", "b", "written"));
+        }
+    }
+
+    @Test
+    void afterTheUpgradeOnlyAnExportThatIsOlderThanTheServedOneIsRefused() {
+        try (Partition partition = new Partition()) {
+            partition.isUpgraded = true;
+            partition.mark(0, 0);
+            partition.write(put("a", "written"));
+            long asOfMs = partition.timeMs + 1;
+            partition.load(LoadMode.REPLACE, asOfMs, put("a", "exported"));
+            partition.write(put("b", "written"));
+
+            assertThat(WriteLedger.of(partition.engine).oldestAsOfMs(partition.engine.history()))
+                    .isEqualTo(asOfMs);
+            assertThat(RollbackCheck.of(partition.engine, 0, 11).refusal()).isNull();
+        }
+    }
+
+    @Test
+    void theLedgerDoesNotGrowWithNightlyLoads() {
+        try (Partition partition = new Partition()) {
+            partition.hasLedger = true;
+            for (long night = 1; night <= 30; night++) {
+                partition.write(put("a", "before the export"));
+                long asOfMs = partition.timeMs + 1;
+                partition.write(put("b", "after the export"));
+                partition.load(LoadMode.REPLACE, asOfMs);
+                partition.engine.dropGeneration(night - 2);
+            }
+
+            assertThat(partition.engine.servingPeriods().encode()).hasSizeLessThan(1_000);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void thePeriodsDoNotGrowWithLoadsAndRollbacksBeyondTheHistory(boolean hasLedger) {
+        try (Partition partition = new Partition()) {
+            partition.isUpgraded = true;
+            partition.hasLedger = hasLedger;
             partition.load(LoadMode.REPLACE, 0);
             for (int round = 0; round < 30; round++) {
                 partition.write(put("a", "written"));
@@ -227,18 +285,19 @@ final class WriteHistoryTest {
                 partition.mark(partition.timeMs, 0);
             }
 
-            assertThat(partition.engine.servingPeriods().periods()).hasSizeLessThan(6);
-            assertThat(RollbackCheck.of(partition.engine, 0).writes()).isEqualTo(15);
+            assertThat(partition.engine.servingPeriods().encode()).hasSizeLessThan(hasLedger ? 600 : 400);
+            assertThat(RollbackCheck.of(partition.engine, 0, 10).writes()).isEqualTo(15);
         }
     }
 
-    /** A recording engine, which gets the mutations of format version 7 until it is upgraded. */
+    /** A recording engine, which gets the mutations of format version 7 until it is upgraded to 10, or gets a ledger. */
     private final class Partition implements AutoCloseable {
         static final long START_MS = 1_000;
 
         private final RocksEngineFactory factory = new RocksEngineFactory(EngineOptions.DEFAULT);
         private final Engine engine = factory.open(parent.resolve("engine"));
         private boolean isUpgraded;
+        private boolean hasLedger;
         private long timeMs = START_MS;
         private long loadId = 1;
 
@@ -251,7 +310,8 @@ final class WriteHistoryTest {
         }
 
         void mark(long trimBeforeMs, long pinFromMs) {
-            HistoryMark mark = new HistoryMark(true, trimBeforeMs, pinFromMs == 0 ? 0 : loadId, pinFromMs, isUpgraded);
+            HistoryMark mark =
+                    new HistoryMark(true, trimBeforeMs, pinFromMs == 0 ? 0 : loadId, pinFromMs, isUpgraded, hasLedger);
             engine.markHistory(engine.appliedDecree() + 1, tick(), mark);
         }
 
@@ -271,7 +331,10 @@ final class WriteHistoryTest {
         private void publish(LoadMode mode, String digest, List<Path> staged) {
             Publish publish = new Publish(loadId, mode, loadId, digest);
             engine.publish(
-                    engine.appliedDecree() + 1, tick(), isUpgraded ? publish.trackingPeriods() : publish, staged);
+                    engine.appliedDecree() + 1,
+                    tick(),
+                    hasLedger ? publish.keepingLedger() : isUpgraded ? publish.trackingPeriods() : publish,
+                    staged);
             loadId++;
         }
 

@@ -7,6 +7,7 @@ import dev.sluice.bulkload.fileset.Manifest;
 import dev.sluice.bulkload.fileset.SstFacts;
 import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.fileset.SstFileName;
+import dev.sluice.bulkload.load.KeepFrom;
 import dev.sluice.bulkload.load.LoadOrder;
 import dev.sluice.bulkload.load.LoadPlan;
 import dev.sluice.bulkload.load.PrefetchHint;
@@ -349,8 +350,21 @@ final class PrefetcherTest {
     private MemberLoadState order(LoadGoal goal, SstFile... listed) {
         Manifest manifest = new Manifest(List.of(listed));
         store.put(SET + "/bulk_load_metadata", manifest.toJson());
-        LoadOrder order =
-                new LoadOrder(4, goal, "memory", SET, manifest.digest(), 0, 0, 1, "full", null, 0, true, 0, List.of());
+        LoadOrder order = new LoadOrder(
+                4,
+                goal,
+                "memory",
+                SET,
+                manifest.digest(),
+                0,
+                0,
+                1,
+                "full",
+                null,
+                0,
+                true,
+                KeepFrom.UNSPECIFIED,
+                List.of());
         GroupLoadRequest request =
                 new GroupLoadRequest().setSequence(++sequence).setLoad(LoadWire.directive(order));
         MemberLoadState state =

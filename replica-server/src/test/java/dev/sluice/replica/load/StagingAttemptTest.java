@@ -7,6 +7,7 @@ import dev.sluice.bulkload.fileset.Manifest;
 import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.fileset.SstFileName;
 import dev.sluice.bulkload.load.FileTotals;
+import dev.sluice.bulkload.load.KeepFrom;
 import dev.sluice.bulkload.load.LoadError;
 import dev.sluice.bulkload.load.LoadOrder;
 import dev.sluice.bulkload.repack.SstRepacker;
@@ -239,7 +240,7 @@ final class StagingAttemptTest {
                         null,
                         0,
                         true,
-                        0,
+                        KeepFrom.UNSPECIFIED,
                         List.of()),
                 new StagedLoadStore(files, directory),
                 new Listener(),

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.common.Gpid;
 import dev.sluice.replica.driver.OneNode;
 import dev.sluice.replica.engine.Engine;
-import dev.sluice.replica.engine.EngineStatus;
+import dev.sluice.replica.history.GenerationInfo;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.storage.ReplicaDirectory;
 import dev.sluice.wire.bulkload.LoadMode;
@@ -109,9 +109,7 @@ class GenerationRetentionTest {
         restart(node);
         node.time.advance(10_000);
 
-        assertThat(generations(node))
-                .extracting(EngineStatus.GenerationInfo::id)
-                .containsExactly(1L, 4L);
+        assertThat(generations(node)).extracting(GenerationInfo::id).containsExactly(1L, 4L);
     }
 
     @Test
@@ -123,9 +121,7 @@ class GenerationRetentionTest {
         publish(node, new Publish(3, LoadMode.REPLACE, 3, "digest"));
 
         node.time.advance(90_000);
-        assertThat(generations(node))
-                .extracting(EngineStatus.GenerationInfo::id)
-                .containsExactly(0L, 3L);
+        assertThat(generations(node)).extracting(GenerationInfo::id).containsExactly(0L, 3L);
         node.time.advance(20_000);
         assertThat(generations(node)).hasSize(1);
     }
@@ -162,7 +158,7 @@ class GenerationRetentionTest {
         node.sendDirective(P, 1, SELF, List.of());
     }
 
-    private static List<EngineStatus.GenerationInfo> generations(OneNode node) {
+    private static List<GenerationInfo> generations(OneNode node) {
         return node.replica(P).engine().generations();
     }
 }

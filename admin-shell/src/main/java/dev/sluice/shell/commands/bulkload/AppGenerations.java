@@ -12,6 +12,7 @@ import dev.sluice.wire.admin.QueryConfigResponse;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -21,8 +22,10 @@ import java.util.stream.Stream;
  * The generations that an app's primaries retain.
  *
  * @param partitions each partition's generations, keyed by partition index and then by generation id
+ * @param oldestAsOfMs the oldest as-of time that all primaries can honor; empty if one cannot tell
  */
-record AppGenerations(String app, SortedMap<Integer, SortedMap<Long, Generation>> partitions) {
+record AppGenerations(
+        String app, SortedMap<Integer, SortedMap<Long, Generation>> partitions, OptionalLong oldestAsOfMs) {
     private static final ObjectMapper JSON = new ObjectMapper();
 
     /**
@@ -39,13 +42,17 @@ record AppGenerations(String app, SortedMap<Integer, SortedMap<Long, Generation>
      *
      * @param mergedRows rows and deletes that loads have merged
      * @param canKeepWrites true if a rollback is known to be able to keep the writes
+     * @param hasDiscardedWrites it also lacks writes that its own replace discarded
      */
-    record Lacks(long writes, long mergedRows, boolean canKeepWrites) {
-        static final Lacks NOTHING = new Lacks(0, 0, true);
+    record Lacks(long writes, long mergedRows, boolean canKeepWrites, boolean hasDiscardedWrites) {
+        static final Lacks NOTHING = new Lacks(0, 0, true, false);
 
         private Lacks plus(Lacks other) {
             return new Lacks(
-                    writes + other.writes, mergedRows + other.mergedRows, canKeepWrites && other.canKeepWrites);
+                    writes + other.writes,
+                    mergedRows + other.mergedRows,
+                    canKeepWrites && other.canKeepWrites,
+                    hasDiscardedWrites || other.hasDiscardedWrites);
         }
     }
 
@@ -54,6 +61,7 @@ record AppGenerations(String app, SortedMap<Integer, SortedMap<Long, Generation>
         QueryConfigResponse config = admin.queryConfig(app);
         SortedMap<Integer, SortedMap<Long, Generation>> found = new TreeMap<>();
         Map<HostPort, JsonNode> answers = new TreeMap<>();
+        long oldestAsOfMs = 0;
         for (PartitionConfiguration partition : config.getPartitions()) {
             int index = Wire.gpid(partition.getPid()).partitionIndex();
             HostPort primary = Wire.find(partition.getPrimary())
@@ -64,6 +72,8 @@ record AppGenerations(String app, SortedMap<Integer, SortedMap<Long, Generation>
             SortedMap<Long, Generation> kept = new TreeMap<>();
             for (JsonNode replica : answer) {
                 if (replica.path("gpid").asText().equals(gpid)) {
+                    oldestAsOfMs = Math.max(
+                            oldestAsOfMs, replica.path("oldest_as_of_ms").asLong(Long.MAX_VALUE));
                     for (JsonNode each : replica.path("generations")) {
                         kept.put(
                                 each.path("id").asLong(),
@@ -82,7 +92,8 @@ record AppGenerations(String app, SortedMap<Integer, SortedMap<Long, Generation>
             }
             found.put(index, kept);
         }
-        return new AppGenerations(app, found);
+        return new AppGenerations(
+                app, found, oldestAsOfMs == Long.MAX_VALUE ? OptionalLong.empty() : OptionalLong.of(oldestAsOfMs));
     }
 
     /** Servers before format version 8 report only the rows since the last switch, as writes of the current generation. */
@@ -93,7 +104,8 @@ record AppGenerations(String app, SortedMap<Integer, SortedMap<Long, Generation>
         return new Lacks(
                 generation.path("lacks_writes").asLong(sinceSwitch),
                 generation.path("lacks_merged_rows").asLong(),
-                generation.path("can_keep_writes").asBoolean());
+                generation.path("can_keep_writes").asBoolean(),
+                generation.path("lacks_discarded_writes").asBoolean());
     }
 
     private static JsonNode query(AdminClient admin, HostPort server, int appId) {

@@ -13,7 +13,6 @@ import dev.sluice.common.time.Clock;
 import dev.sluice.common.time.RateMeter;
 import dev.sluice.common.time.SystemClock;
 import dev.sluice.common.view.CountFormat;
-import dev.sluice.common.view.TextTable;
 import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.shell.cli.LoadConditionOptions;
 import dev.sluice.shell.cli.LoadPriorityOption;
@@ -29,6 +28,7 @@ import dev.sluice.wire.bulkload.ExportCheck;
 import dev.sluice.wire.bulkload.ExportOrder;
 import dev.sluice.wire.bulkload.ExportVerdict;
 import dev.sluice.wire.bulkload.LoadMode;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -55,11 +55,11 @@ public final class LoadCommands {
                 new Cancel(),
                 new Clear(),
                 new LoadHistoryCommand(),
-                new Generations(),
+                new GenerationsCommand(),
                 new Rollback());
     }
 
-    private static final class AppOption {
+    static final class AppOption {
         @Option(
                 names = {"-a", "--app", "--app-name", "--app_name"},
                 paramLabel = "<app_name>",
@@ -67,7 +67,7 @@ public final class LoadCommands {
                 description = "Name of the app.")
         private String name;
 
-        private String require() {
+        String require() {
             return required("app_name", "--app", name);
         }
     }
@@ -145,6 +145,7 @@ public final class LoadCommands {
                     percentMeter.record(clock.nowMs(), view.percent());
                     view.showOn(display);
                 });
+        reportWrites(session, json, end);
         if (session.json(json)) {
             session.print(json, LoadTables.of(end, LoadTables.ALL, false));
         } else if (!end.isEnded() && !isHeld.test(end)) {
@@ -155,6 +156,12 @@ public final class LoadCommands {
         return isHeld.test(end) || (end.isEnded() && end.status() == BulkLoadStatus.BLS_SUCCEED)
                 ? ExitCodes.DONE
                 : ExitCodes.FAILED;
+    }
+
+    static void reportWrites(ShellSession session, JsonOption json, LoadStatus end) {
+        if (!session.json(json)) {
+            LoadView.reportWrites(end, session.out()::println, session::warn);
+        }
     }
 
     @Command(name = "start_bulk_load", description = "Loads a file set into an app.")
@@ -316,7 +323,8 @@ public final class LoadCommands {
         private void warnIfOlder(ExportVerdict verdict) {
             if (verdict.getOrder() == ExportOrder.OLDER) {
                 session.warn(verdict.getMessage());
-            } else if (verdict.isSetWarning()) {
+            }
+            if (verdict.isSetWarning()) {
                 session.warn(verdict.getWarning());
             }
         }
@@ -446,46 +454,11 @@ public final class LoadCommands {
     }
 
     @Command(
-            name = "query_generations",
-            description = "Lists an app's retained generations. Each load of mode replace creates a generation.")
-    private static final class Generations extends SessionCommand {
-        @Mixin
-        private AppOption app;
-
-        @Override
-        public Integer call() {
-            TextTable table = TextTable.columns(
-                    "generations",
-                    "pidx",
-                    "generation",
-                    "current",
-                    "writes_since",
-                    "replaced_by",
-                    "lacks_writes",
-                    "lacks_merged",
-                    "empty");
-            AppGenerations.query(session.admin(), app.require())
-                    .partitions()
-                    .forEach((index, kept) -> kept.forEach((id, generation) -> table.add(
-                            index,
-                            id,
-                            generation.current(),
-                            generation.current() ? generation.writes() : "-",
-                            generation.replacedBy() == 0 ? "-" : generation.replacedBy(),
-                            generation.current() ? "-" : generation.lacks().writes(),
-                            generation.current() ? "-" : generation.lacks().mergedRows(),
-                            generation.current() ? "-" : generation.empty())));
-            session.print(json, table);
-            return ExitCodes.DONE;
-        }
-    }
-
-    @Command(
             name = "rollback_bulk_load",
             description = {
                 "Rolls an app back to a generation that a load of mode replace superseded.",
-                "All partitions switch, or none. Only --hide-writes hides later writes or merged rows.",
-                "They are not deleted: the current generation is retained, and another rollback returns to it."
+                "All partitions switch, or none. After writes or merges it needs --keep-writes or --hide-writes.",
+                "Hidden rows are not deleted: the current generation is retained, and another rollback returns to it."
             })
     private static final class Rollback extends SessionCommand {
         @Mixin
@@ -498,14 +471,14 @@ public final class LoadCommands {
         private Long generation;
 
         @Option(
-                names = "--hide-writes",
+                names = {"--hide-writes", "--discard-writes"},
                 description =
                         "Roll back even if this hides client writes or merged rows that the target generation lacks.")
         private boolean hideWrites;
 
         @Option(
                 names = "--keep-writes",
-                description = "Keep client writes and deletes visible. Needs the app env replica.keep_writes_seconds.")
+                description = "Apply the client writes and deletes that the target lacks. Merged rows are dropped.")
         private boolean keepWrites;
 
         @Option(names = "--force", description = "Roll back even to a generation from before the app got its name.")
@@ -527,13 +500,13 @@ public final class LoadCommands {
             kept.requireKept(target);
             AppGenerations.Lacks lacks = kept.lacksOf(target);
             requireConsent(name, target, lacks);
-            long hidden = hideWrites ? lacks.writes() + lacks.mergedRows() : 0;
+            long hidden = (hideWrites ? lacks.writes() : 0) + lacks.mergedRows();
             boolean empties = kept.isEmptyEverywhere(target);
             String emptiness = (keepWrites ? "only the kept client writes" : "no rows")
                     + "; another rollback returns to the loaded rows";
 
             // Where it can, a rollback without a flag also keeps the writes that arrive after the check.
-            boolean keeps = keepWrites || (!hideWrites && lacks.canKeepWrites());
+            boolean keeps = keepWrites || (!hideWrites && lacks.canKeepWrites() && !lacks.hasDiscardedWrites());
             int code = start(
                     session,
                     json,
@@ -548,6 +521,9 @@ public final class LoadCommands {
                     },
                     "rollback to generation " + target + " started"
                             + (hidden > 0 ? ", hiding " + CountFormat.of(hidden, "row") : "")
+                            + (!keeps && lacks.hasDiscardedWrites()
+                                    ? "; the writes that its replace discarded are discarded again"
+                                    : "")
                             + (empties ? "; that generation is empty" : ""),
                     watch);
             if (empties && watch && code == ExitCodes.DONE) {
@@ -557,19 +533,22 @@ public final class LoadCommands {
         }
 
         private void requireConsent(String name, long target, AppGenerations.Lacks lacks) {
-            String wouldHide = "rolling app '" + name + "' back to generation " + target + " would hide ";
-            String written = CountFormat.of(lacks.writes(), "row") + " written since the switch";
-            String proceed = "; use --hide-writes to proceed (hidden rows are retained in their generation)";
-            if (lacks.mergedRows() > 0 && !hideWrites) {
-                throw new ShellFailure(wouldHide + CountFormat.of(lacks.mergedRows(), "merged row")
-                        + " (including deletes), which no rollback can keep"
-                        + (lacks.writes() > 0 && !keepWrites ? ", and " + written : "") + proceed
-                        + ", or load the earlier set again with --as-of; then repeat the merges");
+            if (hideWrites || keepWrites || lacks.writes() + lacks.mergedRows() == 0) {
+                return;
             }
-            if (lacks.writes() > 0 && !hideWrites && !keepWrites) {
-                throw new ShellFailure(
-                        wouldHide + written + proceed + (lacks.canKeepWrites() ? ", or --keep-writes" : ""));
+            List<String> hidden = new ArrayList<>();
+            if (lacks.mergedRows() > 0) {
+                hidden.add(CountFormat.of(lacks.mergedRows(), "merged row")
+                        + " (including deletes), which no rollback can keep");
             }
+            if (lacks.writes() > 0) {
+                hidden.add(CountFormat.of(lacks.writes(), "row") + " written since the switch");
+            }
+            throw new ShellFailure("rolling app '" + name + "' back to generation " + target + " would hide "
+                    + String.join(", and ", hidden)
+                    + "; use --hide-writes to proceed (hidden rows are retained in their generation)"
+                    + (lacks.canKeepWrites() ? ", or --keep-writes" : "")
+                    + (lacks.mergedRows() > 0 ? "; then repeat the merges" : ""));
         }
     }
 

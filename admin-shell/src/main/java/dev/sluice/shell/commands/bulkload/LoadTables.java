@@ -3,11 +3,13 @@ package dev.sluice.shell.commands.bulkload;
 import dev.sluice.client.LoadStatus;
 import dev.sluice.common.view.TextTable;
 import dev.sluice.shell.display.LoadExplanation;
+import dev.sluice.shell.display.LoadView;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.PartitionBulkLoadState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /** The tables of {@code query_bulk_load_status}. */
@@ -101,6 +103,8 @@ final class LoadTables {
         if (status.loadId() != 0) {
             table.add("load_id", status.loadId());
         }
+        Consumer<String> addWrites = writes -> table.add("client_writes", writes);
+        LoadView.reportWrites(status, addWrites, addWrites);
         if (!status.hint().isEmpty()) {
             table.add("hint", detailed ? status.hint() : LoadExplanation.of(status));
         }

@@ -66,10 +66,16 @@ final class PublishCommand extends SessionCommand {
                 () -> queries.stream().map(Supplier::get).toList(),
                 PublishCommand::isSettled,
                 PublishCommand::show);
+        ends.forEach(end -> LoadCommands.reportWrites(session, json, end));
         if (session.json(json)) {
-            TextTable table = TextTable.columns("loads", "app_name", "app_bulk_load_status", "hint", "load_id");
-            ends.forEach(end ->
-                    table.add(end.app(), end.status(), isVisible(end) ? approval.note() : end.hint(), end.loadId()));
+            TextTable table =
+                    TextTable.columns("loads", "app_name", "app_bulk_load_status", "hint", "load_id", "client_writes");
+            ends.forEach(end -> table.add(
+                    end.app(),
+                    end.status(),
+                    isVisible(end) ? approval.note() : end.hint(),
+                    end.loadId(),
+                    end.details().map(LoadStatus.Details::writes).orElse("")));
             session.print(json, table);
         } else if (!isSettled(ends)) {
             session.out().println("the publish continues; query_bulk_load_status --app APP --watch shows its progress");

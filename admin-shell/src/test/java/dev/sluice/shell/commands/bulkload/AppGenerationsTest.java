@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.sluice.shell.commands.bulkload.AppGenerations.Generation;
 import dev.sluice.shell.commands.bulkload.AppGenerations.Lacks;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -51,6 +52,6 @@ final class AppGenerationsTest {
         SortedMap<Integer, SortedMap<Long, Generation>> partitions = new TreeMap<>();
         partitions.put(0, new TreeMap<>(first));
         partitions.put(1, new TreeMap<>(second));
-        return new AppGenerations("users", partitions).previous();
+        return new AppGenerations("users", partitions, OptionalLong.empty()).previous();
     }
 }

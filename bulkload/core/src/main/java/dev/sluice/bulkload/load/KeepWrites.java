@@ -8,7 +8,7 @@ public final class KeepWrites {
     /** The app env with the time for which replicas keep the history of client writes. */
     public static final String ENV = "replica.keep_writes_seconds";
 
-    /** The retention time where entity writes have started a history without {@link #ENV}: one week. */
+    /** The retention time without {@link #ENV}: one week. */
     public static final long DEFAULT_SECONDS = 604_800;
 
     /** Among the saved envs of an app checkpoint whose rows include guarded writes. No app gets it. */
@@ -16,12 +16,6 @@ public final class KeepWrites {
 
     /** The maximum value of {@link #ENV}: one year. */
     public static final long SECONDS_MAX = 31_536_000;
-
-    /** In place of a time, for a rollback: each partition knows which writes the generation lacks. */
-    public static final long SINCE_REPLACED = -1;
-
-    /** In place of a time, for a {@code replace}: it keeps nothing, not even the writes of Redis clients and entity deletes. */
-    public static final long DISCARDED = -2;
 
     /** Why a {@code replace} needs a choice. */
     public static final String WOULD_DISCARD =
@@ -32,17 +26,6 @@ public final class KeepWrites {
     public static final String WOULD_BE_DISCARDED =
             "a load of mode replace without --as-of is in progress, and would discard this write: retry after"
                     + " its publish, or cancel it and load with --as-of";
-
-    /** Why an app without the env cannot keep writes. */
-    public static final String NOT_RECORDED =
-            "newer writes cannot be kept, because the app has no write history: set the app env " + ENV
-                    + ", and load an export that includes the writes so far";
-
-    /** Why a rollback cannot keep the rows of loads. */
-    public static final String HIDES_MERGED_ROWS =
-            "the rollback would hide rows or deletes that were merged into the current generation, and --keep-writes"
-                    + " keeps only client writes: load the earlier set again with --as-of, or roll back with --hide-writes;"
-                    + " then repeat the merges";
 
     private KeepWrites() {}
 
@@ -61,35 +44,29 @@ public final class KeepWrites {
         }
     }
 
-    /** Why a rollback across several generations cannot keep writes. */
-    public static String describeSuperseded(long target) {
-        return "generation " + target
-                + " lacks writes that a later replace has superseded: roll back one generation at a"
-                + " time with --keep-writes and --generation, or roll back with --hide-writes";
-    }
-
-    /** Why a rollback cannot keep writes although the history reaches back far enough. */
-    public static String describeDiverged(long target) {
-        return "the write history cannot tell which writes generation " + target + " needs, because that generation"
-                + " has changed since the first write that it lacks, or a generation in between had merges: load the"
-                + " earlier set again with --as-of, or roll back with --hide-writes";
-    }
-
     /** The retention time in the env; 0 if it is absent or has an invalid value, which creating an app accepts. */
     public static long retentionMs(Map<String, String> envs) {
         String text = envs.get(ENV);
         return text != null && text.matches("\\+?\\d{1,18}") ? Math.min(SECONDS_MAX, Long.parseLong(text)) * 1000 : 0;
     }
 
-    /** Why a load that keeps the writes since {@code keepFromMs} is refused if the history begins at {@code sinceMs}. */
-    public static String describeShortHistory(long keepFromMs, long sinceMs) {
-        String reach = "the write history reaches back only to " + Instant.ofEpochMilli(sinceMs);
-        return keepFromMs == SINCE_REPLACED
-                ? reach
-                        + ", and the generation lacks earlier writes: roll back with --hide-writes, or load a newer set with"
-                        + " --as-of; raise the app env " + ENV + " for later rollbacks"
-                : reach + ", but the set is as of " + Instant.ofEpochMilli(keepFromMs)
-                        + ": load a newer set that includes the earlier writes, and raise the app env " + ENV
-                        + " for later loads";
+    /** Why a load as of {@code asOfMs} is refused if no time before {@code oldestMs} is usable. */
+    public static String describeShortHistory(long asOfMs, long oldestMs, boolean isReplace) {
+        return "the write history reaches back only to " + Instant.ofEpochMilli(oldestMs) + ", but the set is as of "
+                + Instant.ofEpochMilli(asOfMs) + ": " + describeAsOfRemedy(isReplace)
+                + ". The app env " + ENV + " sets how long replicas keep writes";
+    }
+
+    /** What to do instead of a load whose as-of time is too old. */
+    public static String describeAsOfRemedy(boolean isReplace) {
+        return "load a newer export, or give up the writes since this one: "
+                + (isReplace ? "use --discard-writes instead of --as-of and --if-newer" : "omit --as-of");
+    }
+
+    /** Why a rollback cannot keep writes if the history begins at {@code sinceMs}. */
+    public static String describeShortHistoryOfRollback(long sinceMs) {
+        return "the write history reaches back only to " + Instant.ofEpochMilli(sinceMs)
+                + ", and the generation lacks earlier writes: roll back with --hide-writes. The app env " + ENV
+                + " sets how long replicas keep writes";
     }
 }

@@ -22,8 +22,6 @@ import org.jspecify.annotations.Nullable;
  * @param verifier the member that runs the full checks for the group; null if each member runs them
  * @param priority higher priorities get a download slot of the node first
  * @param isTurn with PUBLISH: the partition may publish now and need not wait for other partitions
- * @param keepFromMs client writes at or after this Unix time survive the publish; 0 or {@link KeepWrites#DISCARDED} for none,
- *     or {@link KeepWrites#SINCE_REPLACED}
  * @param allowedSets the directories, as {@code <cluster>/<app>}, that were authorized at the start; a link that is changed later must not
  *     lead elsewhere. Empty allows all
  */
@@ -40,14 +38,15 @@ public record LoadOrder(
         @Nullable HostPort verifier,
         int priority,
         boolean isTurn,
-        long keepFromMs,
+        KeepFrom keepFrom,
         List<String> allowedSets) {
     /** Orders the cleanup of all loads. */
     public static final LoadOrder NOTHING = cleanUp(0);
 
     /** Orders the cleanup of the given load and all earlier loads. */
     public static LoadOrder cleanUp(long loadId) {
-        return new LoadOrder(loadId, LoadGoal.CLEAN_UP, "", "", "", 0, 0, 0, "", null, 0, true, 0, List.of());
+        return new LoadOrder(
+                loadId, LoadGoal.CLEAN_UP, "", "", "", 0, 0, 0, "", null, 0, true, KeepFrom.UNSPECIFIED, List.of());
     }
 
     /** Specializes the order for one replica, which skips the full checks if another member runs them for the group. */
@@ -84,7 +83,7 @@ public record LoadOrder(
                 newVerifier,
                 priority,
                 newIsTurn,
-                keepFromMs,
+                keepFrom,
                 allowedSets);
     }
 
@@ -109,12 +108,12 @@ public record LoadOrder(
 
     /** Whether newer client writes survive the publish. */
     public boolean keepsWrites() {
-        return keepFromMs != 0 && keepFromMs != KeepWrites.DISCARDED;
+        return keepFrom.keepsWrites();
     }
 
     /** Whether the load discards all client writes, although nobody has asked for that. */
     public boolean discardsWritesUnasked() {
-        return isReplace() && keepFromMs == 0 && !cleansUp();
+        return isReplace() && keepFrom.equals(KeepFrom.UNSPECIFIED) && !cleansUp();
     }
 
     /** Whether the load depends on client writes and is being staged or paused, so that it can still fail. */

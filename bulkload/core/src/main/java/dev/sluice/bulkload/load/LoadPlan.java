@@ -59,7 +59,7 @@ public record LoadPlan(
     /** Whether the publish only makes another generation current, once the members have filled it. */
     public boolean onlySwitches() {
         return mode == LoadMode.REPLACE.getValue()
-                || (isRollback() && conditionsOrNone().keepFromMs() == 0);
+                || (isRollback() && !conditionsOrNone().keepFrom().keepsWrites());
     }
 
     public LoadPlan withMinReplicaCount(int count) {

@@ -40,7 +40,7 @@ final class LoadOrderTest {
                 named,
                 0,
                 true,
-                0,
+                KeepFrom.UNSPECIFIED,
                 List.of());
 
         LoadOrder own = order.forMember(SELF);

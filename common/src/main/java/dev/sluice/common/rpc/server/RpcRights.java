@@ -70,6 +70,7 @@ final class RpcRights {
                         DataRpcs.SORTKEY_COUNT,
                         DataRpcs.ESTIMATE_ENTITIES,
                         DataRpcs.TTL,
+                        DataRpcs.PREVIEW_LOAD,
                         DataRpcs.GET_SCANNER,
                         DataRpcs.SCAN,
                         DataRpcs.CLEAR_SCANNER));

@@ -8,7 +8,8 @@ import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.replica.engine.EngineCompaction.CompactionMark;
 import dev.sluice.replica.engine.EngineException;
-import dev.sluice.replica.engine.ServingOrder;
+import dev.sluice.replica.history.ServingOrder;
+import dev.sluice.replica.history.WriteLedger;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
 import java.io.IOException;
@@ -156,7 +157,7 @@ record EngineState(
         NavigableMap<byte[], byte[]> changed = newRows();
         changed.putAll(rows);
         for (RowChange change : changes) {
-            if (change.value() == null && keepsTombstones) {
+            if (keepsTombstones && (change.value() == null || Arrays.equals(change.value(), Tombstone.value()))) {
                 changed.put(change.key(), TOMBSTONE);
             } else if (change.value() == null) {
                 changed.remove(change.key());
@@ -234,7 +235,7 @@ record EngineState(
     }
 
     boolean countsWrites() {
-        return generation != 0 || !kept.isEmpty();
+        return history.periods() instanceof WriteLedger || generation != 0 || !kept.isEmpty();
     }
 
     EngineState written(int count) {
@@ -243,7 +244,7 @@ record EngineState(
                 publishedLoadId,
                 epoch,
                 generation,
-                countsWrites() ? writes + count : 0,
+                writes + count,
                 rows,
                 kept,
                 order,

@@ -1,21 +1,22 @@
 package dev.sluice.replica.engine.testing;
 
-import dev.sluice.bulkload.rows.EntityTombstone;
 import dev.sluice.bulkload.rows.Tombstone;
-import dev.sluice.common.data.Bytes;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineDigest;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.EngineSnapshot;
-import dev.sluice.replica.engine.GuardedWrites;
-import dev.sluice.replica.engine.KeepRule;
-import dev.sluice.replica.engine.ServingOrder;
-import dev.sluice.replica.engine.ServingPeriods;
 import dev.sluice.replica.engine.StoredFile;
-import dev.sluice.replica.engine.WriteHistory;
 import dev.sluice.replica.engine.testing.InMemoryEngineFactory.Step;
+import dev.sluice.replica.history.EntityExpiry;
+import dev.sluice.replica.history.GenerationInfo;
+import dev.sluice.replica.history.GuardedWrites;
+import dev.sluice.replica.history.ServingOrder;
+import dev.sluice.replica.history.ServingPeriods;
+import dev.sluice.replica.history.StoredRows;
+import dev.sluice.replica.history.WriteHistory;
+import dev.sluice.replica.history.WriteReplay;
 import dev.sluice.replica.mutation.Change.HistoryMark;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
@@ -26,13 +27,12 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,6 +59,9 @@ final class InMemoryEngine implements Engine {
     private int users = 1;
     private boolean closed;
 
+    /** A fork stores nothing, and cannot be reopened. */
+    private final boolean isFork;
+
     InMemoryEngine(
             InMemoryEngineFactory factory,
             Path directory,
@@ -79,6 +82,20 @@ final class InMemoryEngine implements Engine {
         }
         durable = EngineState.load(files, directory);
         current = durable;
+        isFork = false;
+    }
+
+    /** Creates an independent copy. */
+    InMemoryEngine(InMemoryEngine original) {
+        factory = original.factory;
+        directory = original.directory;
+        corruptionMark = original.corruptionMark;
+        files = original.files;
+        stagedRows = original.stagedRows;
+        allowsBehind = original.allowsBehind;
+        durable = original.current;
+        current = original.current;
+        isFork = true;
     }
 
     @Override
@@ -127,8 +144,9 @@ final class InMemoryEngine implements Engine {
     public synchronized void markHistory(long decree, long timeMs, HistoryMark mark) {
         requireOpen();
         requireNext(decree);
+        WriteHistory next = history().after(mark, timeMs);
         current = current.with(decree, List.of())
-                .recorded(current.history().with(history().after(mark, timeMs), ServingPeriods.after(mark, this)));
+                .recorded(current.history().with(next, ServingPeriods.after(mark, this, next)));
         factory.reached(Step.APPLIED);
     }
 
@@ -151,13 +169,16 @@ final class InMemoryEngine implements Engine {
     public synchronized void apply(long decree, long timeMs, List<RowChange> rows) {
         requireOpen();
         requireNext(decree);
-        current = current.with(decree, rows, allowsBehind)
-                .written(rows.size())
-                .writtenAt(rows.isEmpty() ? 0 : timeMs)
+        List<RowChange> stored =
+                rows.stream().filter(row -> !EntityExpiry.isMarker(row)).toList();
+        List<RowChange> recorded = EntityExpiry.clientWrites(rows);
+        current = current.with(decree, stored, allowsBehind)
+                .written(current.countsWrites() ? recorded.size() : 0)
+                .writtenAt(rows.isEmpty() ? 0 : servingPeriods().writeTimeMs(timeMs, history()))
                 .recorded(current.history()
-                        .with(timeMs, rows)
+                        .with(decree, timeMs, recorded)
                         .with(guardedWrites().after(rows, timeMs, history())));
-        rows.forEach(row -> unflushedKeys.add(row.key()));
+        stored.forEach(row -> unflushedKeys.add(row.key()));
         factory.reached(Step.APPLIED);
     }
 
@@ -244,18 +265,27 @@ final class InMemoryEngine implements Engine {
                 case REPLACE -> fill(publish, staged);
                 case ROLLBACK -> kept(publish);
             };
-            List<RowChange> keptWrites = keptWrites(publish, staged, target);
-            WriteHistory recorded = history().after(publish, timeMs, current.generation(), to);
-            int mergedRows = target == null && current.countsWrites()
+            WriteReplay replay = new WriteReplay(
+                    publish,
+                    history(),
+                    servingPeriods(),
+                    rowsOf(target == null ? union(staged) : target),
+                    rowsOf(current.rows()));
+            List<RowChange> keptWrites =
+                    history().isPinnedFor(publish.loadId()) ? current.history().replay(replay) : List.of();
+            WriteHistory recorded = history().after(publish, timeMs, lastWriteMs(), current.generation(), to);
+            int mergedRows = target == null && (current.countsWrites() || publish.keepsLedger())
                     ? read(staged).stream().mapToInt(List::size).sum()
                     : 0;
-            ServingPeriods periods = ServingPeriods.after(publish, this, recorded, to, mergedRows);
+            ServingPeriods periods = ServingPeriods.after(
+                    publish, this, new ServingPeriods.PublishResult(recorded, to, mergedRows, replay.writeCount()));
             switch (publish.mode()) {
                 case MERGE, BEHIND -> ingest(publish, staged, keptWrites);
                 case REPLACE -> current = current.switchedTo(publish, publish.loadId(), fill(publish, staged));
                 case ROLLBACK -> current = current.switchedTo(publish, publish.rollbackTo(), kept(publish));
             }
             current = current.with(current.decree(), keptWrites, allowsBehind)
+                    .written(mergedRows)
                     .recorded(current.history()
                             .with(recorded, periods)
                             .with(guardedWrites().after(publish, history())))
@@ -266,39 +296,20 @@ final class InMemoryEngine implements Engine {
         factory.reached(Step.TOKEN_WRITTEN);
     }
 
-    /** In key order, together with the changes that undo the incoming rows of deleted entities. */
-    private List<RowChange> keptWrites(
-            Publish publish, List<Path> staged, @Nullable NavigableMap<byte[], byte[]> target) {
-        KeepRule rule = new KeepRule(
-                servingPeriods(),
-                rowsOf(current.rows()),
-                target == null ? null : rowsOf(target),
-                publish.mode() == LoadMode.ROLLBACK);
-        NavigableMap<byte[], RowChange> kept = new TreeMap<>(Arrays::compareUnsigned);
-        for (RowChange write : current.history().keptBy(publish.loadId(), rule)) {
-            kept.put(write.key(), write);
-            if (write.deletesEntity()) {
-                byte[] entity = EntityTombstone.entityOf(write.key());
-                Stream<byte[]> incoming = target != null
-                        ? target.keySet().stream()
-                        : Stream.concat(
-                                current.rows().keySet().stream(),
-                                read(staged).stream().flatMap(List::stream).map(RowChange::key));
-                incoming.filter(key -> Bytes.startsWith(key, entity))
-                        .forEach(key -> kept.putIfAbsent(
-                                key,
-                                new RowChange(
-                                        key, target == null ? rule.current().find(key) : null)));
-            }
-        }
-        return List.copyOf(kept.values());
+    private NavigableMap<byte[], byte[]> union(List<Path> staged) {
+        NavigableMap<byte[], byte[]> rows = EngineState.newRows();
+        read(staged).stream()
+                .flatMap(List::stream)
+                .forEach(row -> rows.put(row.key(), Objects.requireNonNullElse(row.value(), EngineState.TOMBSTONE)));
+        return rows;
     }
 
-    private static KeepRule.Rows rowsOf(NavigableMap<byte[], byte[]> rows) {
-        return key -> {
-            byte[] value = rows.get(key);
-            return value == null || EngineState.isTombstone(value) ? null : value;
-        };
+    private static StoredRows rowsOf(NavigableMap<byte[], byte[]> rows) {
+        return (from, end) -> rows.subMap(from, true, end, false).entrySet().stream()
+                .findFirst()
+                .map(row ->
+                        new RowChange(row.getKey(), row.getValue().length == 0 ? Tombstone.value() : row.getValue()))
+                .orElse(null);
     }
 
     @Override
@@ -472,7 +483,7 @@ final class InMemoryEngine implements Engine {
             List<RowChange> deletes = publish.mode() == LoadMode.MERGE ? current.expandEntityDeletes(rows) : List.of();
             factory.reached(Step.BEFORE_INGEST);
             Path ingested = directory.resolve(INGESTED);
-            if (!anyIsLinked(staged, ingested)) {
+            if (!isFork && !anyIsLinked(staged, ingested)) {
                 if (rows.stream().anyMatch(this::overlapsUnflushed)
                         || overlapsUnflushed(deletes)
                         || overlapsUnflushed(keptWrites)) {
@@ -482,8 +493,7 @@ final class InMemoryEngine implements Engine {
                 link(staged, ingested);
             }
             factory.reached(Step.INGESTED);
-            current = with(current, publish, deletes, rows)
-                    .written(rows.stream().mapToInt(List::size).sum());
+            current = with(current, publish, deletes, rows);
         } catch (IOException e) {
             throw onDisk(directory + ": load " + publish.loadId() + " cannot be ingested: " + e, e);
         }
@@ -596,7 +606,9 @@ final class InMemoryEngine implements Engine {
 
     private void save(EngineState state) {
         try {
-            state.save(files, directory);
+            if (!isFork) {
+                state.save(files, directory);
+            }
         } catch (IOException e) {
             throw onDisk(directory + ": the engine cannot be flushed: " + e, e);
         }

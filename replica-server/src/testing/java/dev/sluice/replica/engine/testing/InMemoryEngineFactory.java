@@ -87,6 +87,11 @@ public final class InMemoryEngineFactory implements EngineFactory {
         }
     }
 
+    /** Returns an independent copy of an in-memory engine, in constant time. The copy writes no files. */
+    public static Engine fork(Engine engine) {
+        return new InMemoryEngine((InMemoryEngine) engine);
+    }
+
     @Override
     public void close() {}
 

@@ -3,17 +3,20 @@ package dev.sluice.replica.engine.testing;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What users are promised about loads and rollbacks. For each generation and key, it keeps the visible value and its origin. It knows
- * nothing about write histories, pins, trims or periods. A null value is a deleted key.
+ * What users are promised about loads and rollbacks: an app serves its export, plus every undiscarded client write since that export, in
+ * order. It knows nothing about write histories, pins, trims or periods. A null value is a deleted key.
  *
  * @param <V> the values of rows
  */
@@ -25,46 +28,43 @@ public final class NewerDataOracle<V> {
     private Generation<V> current = new Generation<>();
     private long changes;
 
-    private enum Origin {
-        CLIENT,
-        MERGE,
-        REPLACE
-    }
-
-    /** One change of one key. The number tells it from an equal change. */
-    private record Change<V>(
-            long number, String key, @Nullable V value, Origin origin) {}
-
-    private record Write<V>(Change<V> change, long time) {}
+    /** A put or delete of one key, or the delete of all possible keys of an entity. The number tells it from an equal write. */
+    private record Write<V>(
+            long number, Set<String> keys, @Nullable V value, long time, boolean deletesEntity) {}
 
     private static final class Generation<V> {
-        private final Map<String, Change<V>> visible = new TreeMap<>();
-        /** The last client write of each key, unless it was hidden. A merge may have overwritten it. */
-        private final Map<String, Write<V>> written = new HashMap<>();
-        /** The writes and merged rows that it shows, or that it has overwritten or replaced. */
-        private final Set<Change<V>> received = new HashSet<>();
+        private final Map<String, @Nullable V> visible = new TreeMap<>();
 
-        /** All possible keys of the entities that a load has deleted. */
+        /** The undiscarded writes, in order, including those that precede the export. */
+        private final TreeMap<Long, Write<V>> writes = new TreeMap<>();
+
+        /** The writes and merges that preceded the {@code replace} that made this generation. */
+        private final Set<Long> earlier = new HashSet<>();
+
+        /** The keys whose visible state was merged, with the number of their merge. */
+        private final Map<String, Long> merged = new HashMap<>();
+
+        /** All possible keys of the deleted entities. */
         private final Set<String> ofDeletedEntities = new HashSet<>();
 
-        /** For each possible key of an entity, the deletes of the entity by clients, unless they were hidden. */
-        private final Set<Write<V>> entityDeletes = new HashSet<>();
-
-        /** Those that no {@code replace} has superseded. */
-        private final Set<Write<V>> shownEntityDeletes = new HashSet<>();
-
-        private Set<String> deletedSince(long time) {
-            return entityDeletes.stream()
-                    .filter(each -> each.time() >= time)
-                    .map(each -> each.change().key())
-                    .collect(Collectors.toSet());
+        private List<Write<V>> writesSince(long time) {
+            return writes.values().stream()
+                    .filter(write -> write.time() >= time)
+                    .toList();
         }
 
-        private void apply(Change<V> change) {
-            visible.put(change.key(), change);
-            if (change.origin() != Origin.REPLACE) {
-                received.add(change);
+        private void apply(Write<V> write) {
+            writes.put(write.number(), write);
+            write.keys().forEach(key -> visible.put(key, write.value()));
+            merged.keySet().removeAll(write.keys());
+            if (write.deletesEntity()) {
+                ofDeletedEntities.addAll(write.keys());
             }
+        }
+
+        private void merge(String key, @Nullable V value, long number) {
+            visible.put(key, value);
+            merged.put(key, number);
         }
     }
 
@@ -75,47 +75,34 @@ public final class NewerDataOracle<V> {
 
     /** The visible state of each key that the current generation knows. */
     public Map<String, @Nullable V> states() {
-        Map<String, @Nullable V> states = new TreeMap<>();
-        current.visible.forEach((key, change) -> states.put(key, change.value()));
-        return states;
+        return new TreeMap<>(current.visible);
     }
 
     /** A client's put or delete. */
     public void write(String key, @Nullable V value, long time) {
-        Change<V> change = new Change<>(++changes, key, value, Origin.CLIENT);
-        current.apply(change);
-        current.written.put(key, new Write<>(change, time));
+        current.apply(new Write<>(++changes, Set.of(key), value, time, false));
     }
 
-    /** A client's delete of an entity. No load as of an earlier time brings any of its keys, whatever was loaded in between. */
+    /** A client's delete of an entity. */
     public void deleteEntity(Collection<String> possibleKeys, long time) {
-        for (String key : possibleKeys) {
-            write(key, null, time);
-            Write<V> delete = Objects.requireNonNull(current.written.get(key));
-            current.entityDeletes.add(delete);
-            current.shownEntityDeletes.add(delete);
-        }
-        onEntitiesDeleted(possibleKeys);
+        current.apply(new Write<>(++changes, Set.copyOf(possibleKeys), null, time, true));
     }
 
     /** A key of the set keeps its state if a client wrote it since the as-of time. */
     public void merge(Map<String, ? extends @Nullable V> set, long asOf) {
-        Set<String> deleted = current.deletedSince(asOf);
-        onEntitiesDeleted(deleted);
-        deleted.forEach(key -> current.visible.putIfAbsent(key, new Change<>(++changes, key, null, Origin.REPLACE)));
+        Set<String> written = new HashSet<>();
+        for (Write<V> write : current.writesSince(asOf)) {
+            written.addAll(write.keys());
+            if (write.deletesEntity()) {
+                onEntitiesDeleted(write.keys());
+            }
+        }
+        written.forEach(key -> current.visible.putIfAbsent(key, null));
         set.forEach((key, value) -> {
-            Write<V> last = current.written.get(key);
-            if ((last == null || last.time() < asOf) && !deleted.contains(key)) {
-                load(current, key, value, Origin.MERGE);
+            if (!written.contains(key)) {
+                current.merge(key, value, ++changes);
             }
         });
-    }
-
-    /** A row or delete that only repeats the client's write, as an app checkpoint does, does not undo that write. */
-    private void load(Generation<V> into, String key, @Nullable V value, Origin origin) {
-        Write<V> last = into.written.get(key);
-        boolean repeats = last != null && Objects.equals(value, last.change().value());
-        into.apply(last != null && repeats ? last.change() : new Change<>(++changes, key, value, origin));
     }
 
     /** The last load has deleted entities. No load of mode {@code behind} fills any key that they might have. */
@@ -131,74 +118,55 @@ public final class NewerDataOracle<V> {
     /** Rows and deletes take precedence over the set, but expired rows do not. */
     public void mergeBehind(Map<String, ? extends @Nullable V> set, Predicate<V> hasExpired) {
         set.forEach((key, value) -> {
-            Change<V> existing = current.visible.get(key);
-            boolean isMissing = existing == null || (existing.value() != null && hasExpired.test(existing.value()));
+            V existing = current.visible.get(key);
+            boolean isMissing = existing == null ? !current.visible.containsKey(key) : hasExpired.test(existing);
             if (isMissing && !current.ofDeletedEntities.contains(key)) {
-                load(current, key, value, Origin.MERGE);
+                current.merge(key, value, ++changes);
             }
         });
     }
 
-    /** The set's rows, plus the visible client writes since the as-of time. */
+    /** The set's rows, then the undiscarded writes since the as-of time. Without that time, all writes are discarded. */
     public void replace(long generation, Map<String, ? extends @Nullable V> set, long asOf) {
         Generation<V> next = new Generation<>();
-        next.received.addAll(current.received);
-        next.written.putAll(current.written);
-        next.written.values().removeIf(write -> write.time() < asOf);
-        next.entityDeletes.addAll(current.entityDeletes);
-        current.shownEntityDeletes.stream().filter(each -> each.time() >= asOf).forEach(next.shownEntityDeletes::add);
-        next.ofDeletedEntities.addAll(current.deletedSince(asOf));
-        set.forEach((key, value) -> {
-            if (!next.ofDeletedEntities.contains(key)) {
-                load(next, key, value, Origin.REPLACE);
-            } else {
-                next.apply(new Change<>(++changes, key, null, Origin.REPLACE));
-            }
-        });
-        next.written.forEach((key, write) -> {
-            if (write.change().equals(current.visible.get(key))) {
-                next.apply(write.change());
-            }
-        });
+        next.visible.putAll(set);
+        Stream.of(current.earlier, current.writes.keySet(), current.merged.values())
+                .forEach(next.earlier::addAll);
+        if (asOf != NO_TIME) {
+            next.writes.putAll(current.writes);
+            current.writesSince(asOf).forEach(next::apply);
+        }
         generations.put(generation, next);
         current = next;
     }
 
-    /** The keys whose visible client write the generation never received. */
+    /** The keys of the undiscarded writes that the generation never received. */
     public Set<String> writesLackedBy(long generation) {
-        return lackedBy(generation, Origin.CLIENT).keySet();
+        Generation<V> target = require(generation);
+        return current.writes.values().stream()
+                .filter(write -> !target.writes.containsKey(write.number()) && !target.earlier.contains(write.number()))
+                .flatMap(write -> write.keys().stream())
+                .collect(Collectors.toSet());
     }
 
-    /** The keys whose visible state was merged, and which the generation never received. */
+    /** The keys whose visible state was merged after the generation was made. */
     public Set<String> mergedRowsLackedBy(long generation) {
-        return lackedBy(generation, Origin.MERGE).keySet();
+        Map<String, Long> lacked = new TreeMap<>(current.merged);
+        lacked.values().removeAll(require(generation).earlier);
+        return require(generation) == current ? Set.of() : lacked.keySet();
     }
 
-    private Map<String, Change<V>> lackedBy(long generation, Origin origin) {
-        Map<String, Change<V>> lacked = new TreeMap<>(current.visible);
-        lacked.values()
-                .removeIf(change -> change.origin() != origin
-                        || require(generation).received.contains(change));
-        return lacked;
-    }
-
-    /** The target's rows, and optionally the visible client writes that it never received. */
+    /** The target's rows, and optionally the undiscarded writes that it lacks, in order with its own. */
     public void rollBack(long generation, boolean keepsWrites) {
         Generation<V> target = require(generation);
         if (keepsWrites) {
-            for (Write<V> delete : current.shownEntityDeletes) {
-                if (target.entityDeletes.add(delete)) {
-                    target.shownEntityDeletes.add(delete);
-                    target.ofDeletedEntities.add(delete.change().key());
-                    target.apply(new Change<>(++changes, delete.change().key(), null, Origin.REPLACE));
-                }
-            }
-            lackedBy(generation, Origin.CLIENT).forEach((key, change) -> {
-                // A write stands for the earlier changes of its key.
-                current.received.stream().filter(each -> each.key().equals(key)).forEach(target.received::add);
-                target.apply(change);
-                target.written.put(key, Objects.requireNonNull(current.written.get(key)));
-            });
+            TreeMap<Long, Write<V>> all = new TreeMap<>(current.writes);
+            Optional<Long> firstLacked = all.keySet().stream()
+                    .filter(number -> !target.writes.containsKey(number))
+                    .findFirst();
+            all.putAll(target.writes);
+            firstLacked.ifPresent(number -> all.tailMap(number).values().forEach(target::apply));
+            target.earlier.addAll(current.merged.values());
         }
         current = target;
     }

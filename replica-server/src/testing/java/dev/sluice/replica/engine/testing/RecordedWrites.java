@@ -1,48 +1,53 @@
 package dev.sluice.replica.engine.testing;
 
 import dev.sluice.replica.engine.EngineDigest;
-import dev.sluice.replica.engine.GuardedWrites;
-import dev.sluice.replica.engine.KeepRule;
-import dev.sluice.replica.engine.ServingPeriods;
-import dev.sluice.replica.engine.WriteHistory;
+import dev.sluice.replica.history.GuardedWrites;
+import dev.sluice.replica.history.RecordedWrite;
+import dev.sluice.replica.history.ServingPeriods;
+import dev.sluice.replica.history.WriteHistory;
+import dev.sluice.replica.history.WriteReplay;
 import dev.sluice.replica.mutation.Change.RowChange;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Objects;
+import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
 /**
  * The immutable write history of the in-memory engine.
  *
- * @param writes by the key, followed by the time of the write: the value, which is empty for a delete
+ * @param writes by the sequence number and time of the write, followed by its key: the value, which is empty for a delete
  */
 record RecordedWrites(
         WriteHistory state, ServingPeriods periods, NavigableMap<byte[], byte[]> writes, GuardedWrites guarded) {
+    private static final int PREFIX_BYTES = 2 * Long.BYTES;
+
     static final RecordedWrites NONE =
-            new RecordedWrites(WriteHistory.NONE, ServingPeriods.NONE, EngineState.newRows(), GuardedWrites.NONE);
+            new RecordedWrites(WriteHistory.NONE, ServingPeriods.none(), EngineState.newRows(), GuardedWrites.NONE);
 
     RecordedWrites with(GuardedWrites next) {
         return new RecordedWrites(state, periods, writes, next);
     }
 
-    RecordedWrites with(long timeMs, List<RowChange> rows) {
+    RecordedWrites with(long decree, long timeMs, List<RowChange> rows) {
         if (!state.isRecording() || rows.isEmpty()) {
             return this;
         }
         WriteHistory next = state.afterWrites(timeMs);
         NavigableMap<byte[], byte[]> changed = EngineState.newRows();
         changed.putAll(writes);
-        for (RowChange row : rows) {
-            byte[] value = row.value() == null ? new byte[0] : row.value();
+        for (int index = 0; index < rows.size(); index++) {
+            RowChange row = rows.get(index);
             changed.put(
-                    ByteBuffer.allocate(row.key().length + Long.BYTES)
-                            .put(row.key())
+                    ByteBuffer.allocate(PREFIX_BYTES + row.key().length)
+                            .putLong(RecordedWrite.sequenceOf(decree, index))
                             .putLong(next.clockMs())
+                            .put(row.key())
                             .array(),
-                    value);
+                    row.value() == null ? new byte[0] : row.value());
         }
         return new RecordedWrites(next, periods, changed, guarded);
     }
@@ -59,40 +64,38 @@ record RecordedWrites(
         return writes.keySet().stream().anyMatch(entry -> Arrays.equals(keyOf(entry), key));
     }
 
-    /** The writes that the publish of the load keeps, in key order. */
-    List<RowChange> keptBy(long loadId, KeepRule rule) {
-        NavigableMap<byte[], byte[]> last = EngineState.newRows();
-        for (byte[] entry : writes.keySet()) {
-            long timeMs = timeOf(entry);
-            if (state.isPinnedFor(loadId)
-                    && timeMs >= state.pinFromMs()
-                    && rule.counts(new RowChange(keyOf(entry), writes.get(entry)), timeMs)) {
-                last.put(keyOf(entry), entry);
-            }
-        }
-        List<RowChange> kept = new ArrayList<>();
-        last.forEach((key, entry) -> {
-            byte[] value = Objects.requireNonNull(writes.get(entry));
-            RowChange change = rule.keep(new RowChange(key, value.length == 0 ? null : value), timeOf(entry));
-            if (change != null) {
-                kept.add(change);
+    /** The changes by which a publish keeps writes, in key order. */
+    List<RowChange> replay(WriteReplay replay) {
+        NavigableMap<byte[], RecordedWrite> last = new TreeMap<>(Arrays::compareUnsigned);
+        writes.forEach((entry, value) -> {
+            RowChange change = new RowChange(keyOf(entry), value.length == 0 ? null : value);
+            RecordedWrite write = new RecordedWrite(
+                    change, timeOf(entry), ByteBuffer.wrap(entry).getLong(), true);
+            if (replay.counts(write)) {
+                last.put(write.key(), write);
             }
         });
-        return kept;
+        WriteReplay.Writes reader = (from, end) -> {
+            Map.Entry<byte[], RecordedWrite> first = last.ceilingEntry(from);
+            return first != null && Arrays.compareUnsigned(first.getKey(), end) < 0 ? first.getValue() : null;
+        };
+        List<RowChange> changes = new ArrayList<>();
+        replay.run(reader, () -> reader, new byte[0], changes::add);
+        return changes;
     }
 
     private static byte[] keyOf(byte[] entry) {
-        return Arrays.copyOf(entry, entry.length - Long.BYTES);
+        return Arrays.copyOfRange(entry, PREFIX_BYTES, entry.length);
     }
 
     private static long timeOf(byte[] entry) {
-        return ByteBuffer.wrap(entry).getLong(entry.length - Long.BYTES);
+        return ByteBuffer.wrap(entry).getLong(Long.BYTES);
     }
 
     EngineDigest digest() {
         // Replicas that keep different generations have different periods.
         ByteBuffer bytes = ByteBuffer.allocate(size());
-        new RecordedWrites(state, ServingPeriods.NONE, writes, guarded).writeTo(bytes);
+        new RecordedWrites(state, ServingPeriods.none(), writes, guarded).writeTo(bytes);
         CRC32C crc = new CRC32C();
         crc.update(bytes.flip());
         return new EngineDigest(Long.toHexString(crc.getValue()), writes.size());

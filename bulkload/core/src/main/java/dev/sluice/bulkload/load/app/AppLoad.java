@@ -172,7 +172,7 @@ public record AppLoad(
                 partition.verifier(),
                 plan.priority(),
                 true,
-                plan.conditionsOrNone().keepFromMs(),
+                plan.conditionsOrNone().keepFrom(),
                 Objects.requireNonNullElse(plan.allowedSets(), List.of()));
     }
 

@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.load.wire;
 
+import dev.sluice.bulkload.load.KeepFrom;
 import dev.sluice.bulkload.load.LoadError;
 import dev.sluice.bulkload.load.LoadOrder;
 import dev.sluice.bulkload.load.group.GroupOrder;
@@ -135,7 +136,7 @@ public final class LoadWire {
                 directive.isSetVerifier() ? Wire.hostPort(directive.getVerifier()) : null,
                 directive.getPriority(),
                 !directive.isAwaitsTurn(),
-                directive.getKeepFromMs(),
+                new KeepFrom(directive.getKeepFromMs()),
                 directive.isSetAllowedSets() ? List.copyOf(directive.getAllowedSets()) : List.of());
     }
 
@@ -155,8 +156,8 @@ public final class LoadWire {
             directive.setVerifier(Wire.address(verifier));
         }
         directive.setPriority(order.priority());
-        if (order.keepFromMs() != 0) {
-            directive.setKeepFromMs(order.keepFromMs());
+        if (!order.keepFrom().equals(KeepFrom.UNSPECIFIED)) {
+            directive.setKeepFromMs(order.keepFrom().encoded());
         }
         if (!order.allowedSets().isEmpty()) {
             directive.setAllowedSets(order.allowedSets());

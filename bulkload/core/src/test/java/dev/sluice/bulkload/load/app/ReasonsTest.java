@@ -3,6 +3,7 @@ package dev.sluice.bulkload.load.app;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.bulkload.load.FileTotals;
+import dev.sluice.bulkload.load.KeepFrom;
 import dev.sluice.bulkload.load.LoadError;
 import dev.sluice.bulkload.load.LoadOrder;
 import dev.sluice.bulkload.load.LoadPlan;
@@ -207,7 +208,7 @@ class ReasonsTest {
                 null,
                 0,
                 true,
-                0,
+                KeepFrom.UNSPECIFIED,
                 List.of());
     }
 

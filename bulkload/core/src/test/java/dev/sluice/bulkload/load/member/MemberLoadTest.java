@@ -3,6 +3,7 @@ package dev.sluice.bulkload.load.member;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.bulkload.load.FileTotals;
+import dev.sluice.bulkload.load.KeepFrom;
 import dev.sluice.bulkload.load.LoadError;
 import dev.sluice.bulkload.load.LoadOrder;
 import dev.sluice.common.ErrorCode;
@@ -97,7 +98,7 @@ class MemberLoadTest {
                 null,
                 0,
                 true,
-                0,
+                KeepFrom.UNSPECIFIED,
                 List.of());
         MemberLoadOutcome begun = MemberLoad.begin(MemberState.idle(), replica).onOrder(rollback, replica);
         assertThat(begun.effects()).containsExactly(new MemberEffect.CheckGeneration(rollback, 1));

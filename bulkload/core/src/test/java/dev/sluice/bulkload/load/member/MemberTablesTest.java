@@ -1,6 +1,7 @@
 package dev.sluice.bulkload.load.member;
 
 import dev.sluice.bulkload.load.FileTotals;
+import dev.sluice.bulkload.load.KeepFrom;
 import dev.sluice.bulkload.load.LoadError;
 import dev.sluice.bulkload.load.LoadOrder;
 import dev.sluice.bulkload.load.Tables;
@@ -57,8 +58,21 @@ class MemberTablesTest {
         events.put("order 6 PAUSE", state -> state.onOrder(order(6, LoadGoal.PAUSE, false)));
         events.put(
                 "order 5 CLEAN_UP, was published",
-                state -> state.onOrder(
-                        new LoadOrder(5, LoadGoal.CLEAN_UP, "", "", "", 0, 7, 0, "", null, 0, true, 0, List.of())));
+                state -> state.onOrder(new LoadOrder(
+                        5,
+                        LoadGoal.CLEAN_UP,
+                        "",
+                        "",
+                        "",
+                        0,
+                        7,
+                        0,
+                        "",
+                        null,
+                        0,
+                        true,
+                        KeepFrom.UNSPECIFIED,
+                        List.of())));
         events.put("order 6 rollback", state -> state.onOrder(rollback(6)));
         events.put("order 5 rollback", state -> state.onOrder(rollback(5)));
         events.put("order NOTHING", state -> state.onOrder(LoadOrder.NOTHING));
@@ -91,7 +105,21 @@ class MemberTablesTest {
 
     private static LoadOrder rollback(long loadId) {
         int mode = LoadMode.ROLLBACK.getValue();
-        return new LoadOrder(loadId, LoadGoal.DOWNLOAD, "", "", "3", mode, 0, 1, "size", null, 0, true, 0, List.of());
+        return new LoadOrder(
+                loadId,
+                LoadGoal.DOWNLOAD,
+                "",
+                "",
+                "3",
+                mode,
+                0,
+                1,
+                "size",
+                null,
+                0,
+                true,
+                KeepFrom.UNSPECIFIED,
+                List.of());
     }
 
     private static LoadOrder order(long loadId, LoadGoal goal, boolean fullChecks) {
@@ -110,7 +138,7 @@ class MemberTablesTest {
                         null,
                         0,
                         true,
-                        0,
+                        KeepFrom.UNSPECIFIED,
                         List.of());
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.bulkload.fileset.Manifest;
 import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.fileset.SstFileName;
+import dev.sluice.bulkload.load.KeepFrom;
 import dev.sluice.bulkload.load.LoadOrder;
 import dev.sluice.common.HostPort;
 import dev.sluice.wire.bulkload.LoadMode;
@@ -85,7 +86,7 @@ class StagingRulesTest {
                 verifier,
                 0,
                 true,
-                0,
+                KeepFrom.UNSPECIFIED,
                 List.of());
     }
 

@@ -1,34 +1,24 @@
-package dev.sluice.replica.engine;
+package dev.sluice.replica.history;
 
 import dev.sluice.bulkload.load.KeepWrites;
-import dev.sluice.replica.engine.ServingPeriods.Period;
-import org.jspecify.annotations.Nullable;
+import dev.sluice.common.FormatFeature;
 
-/**
- * What a rollback to a generation would hide, and whether it can keep that.
- *
- * @param writes the visible client writes that the target never received
- * @param mergedRows the rows and deletes that were merged into the current generation, and that the target never received
- * @param keepFromMs a rollback that keeps writes must keep those at or after this time
- * @param refusal why a rollback cannot keep writes; null if it can
- */
-public record RollbackCheck(
-        long writes,
-        long mergedRows,
-        long keepFromMs,
-        @Nullable String refusal) {
+/** Checks a rollback by the rules of formats up to 10, whose history cannot bring back a write that a load has overwritten. */
+final class Format10RollbackCheck {
     private static final long NOTHING_TO_KEEP = Long.MAX_VALUE;
 
-    /** Checks a rollback of the engine's current generation to the target. */
-    public static RollbackCheck of(EngineStatus engine, long target) {
-        ServingPeriods periods = ServingPeriods.of(engine);
+    private Format10RollbackCheck() {}
+
+    static RollbackCheck of(HistoryStatus engine, Format10Periods periods, long target) {
         long current = periods.current();
         long writes = 0;
         long mergedRows = 0;
         long fromMs = NOTHING_TO_KEEP;
         boolean isAmbiguous = false;
         boolean skipsWrites = false;
-        for (Period each : periods.periods().stream().filter(Period::isShown).toList()) {
+        for (Format10Periods.Period each : periods.periods().stream()
+                .filter(Format10Periods.Period::isShown)
+                .toList()) {
             boolean hasChanges =
                     each.writes() + each.mergedRows() > 0 || each.isOpen() || each.startMs() < periods.exactSinceMs();
             if (each.isShownBy(current) && each.isLackedBy(target)) {
@@ -49,16 +39,21 @@ public record RollbackCheck(
         WriteHistory history = engine.history();
         String refusal = null;
         if (mergedRows > 0) {
-            refusal = KeepWrites.HIDES_MERGED_ROWS;
+            refusal = untilUpgrade("rows or deletes were merged into the current generation");
         } else if (!history.isRecording()) {
-            refusal = KeepWrites.NOT_RECORDED;
+            refusal = untilUpgrade("the app has no write history");
         } else if (!history.reaches(fromMs)) {
-            refusal = KeepWrites.describeShortHistory(KeepWrites.SINCE_REPLACED, history.sinceMs());
+            refusal = KeepWrites.describeShortHistoryOfRollback(history.sinceMs());
         } else if (skipsWrites) {
-            refusal = KeepWrites.describeSuperseded(target);
+            refusal = untilUpgrade("generation " + target + " lacks writes that a later replace has superseded");
         } else if (isAmbiguous) {
-            refusal = KeepWrites.describeDiverged(target);
+            refusal = untilUpgrade("the write history cannot tell which writes generation " + target + " needs");
         }
-        return new RollbackCheck(writes, mergedRows, fromMs, refusal);
+        return new RollbackCheck(writes, mergedRows, false, fromMs, refusal);
+    }
+
+    private static String untilUpgrade(String cause) {
+        return "the rollback cannot keep writes before format version " + FormatFeature.WRITE_LEDGER.since()
+                + ", because " + cause + ": finish the upgrade (see cluster_info), or roll back with --hide-writes";
     }
 }

@@ -1,4 +1,4 @@
-package dev.sluice.replica.engine;
+package dev.sluice.replica.history;
 
 import dev.sluice.replica.mutation.Change.HistoryMark;
 import dev.sluice.replica.mutation.Change.Publish;
@@ -102,12 +102,12 @@ public record WriteHistory(
      * @param from the current generation before the publish
      * @param to the current generation after it
      */
-    public WriteHistory after(Publish publish, long timeMs, long from, long to) {
-        if (!isRecording()) {
-            return this;
-        }
+    public WriteHistory after(Publish publish, long timeMs, long lastWriteMs, long from, long to) {
         // The clock advances, so that times tell the writes before the publish from those after it.
         long nowMs = Math.max(clockMs + 1, timeMs);
+        if (!isRecording()) {
+            return publish.keepsLedger() ? stopped(Math.max(nowMs, lastWriteMs + 1)) : this;
+        }
         if (publish.isRestore()) {
             // The restored rows hold writes that this history has never seen.
             return new WriteHistory(nowMs, nowMs, 0, 0, nowMs, List.of());

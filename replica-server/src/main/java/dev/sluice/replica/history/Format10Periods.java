@@ -1,6 +1,5 @@
-package dev.sluice.replica.engine;
+package dev.sluice.replica.history;
 
-import dev.sluice.replica.engine.EngineStatus.GenerationInfo;
 import dev.sluice.replica.mutation.Change.HistoryMark;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.wire.bulkload.LoadMode;
@@ -17,18 +16,13 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * Which generations have the writes and merged rows of each period between two generation switches. It tells a publish which entries of
- * the {@link WriteHistory} are visible, and a rollback what it would hide. It is computed from mutations alone, so all replicas agree on
- * it, as far as they keep the same generations. Times are on the history's clock, and 0 where the history does not reach.
+ * The {@link ServingPeriods} of formats 8 to 10. Times are on the history's clock, and 0 where the history does not reach.
  *
  * @param exactSinceMs earlier writes were recorded before format version 8, which did not track whether they are still visible
  * @param lastMergeMs the last load into an existing generation, or rollback that kept writes; it may have overwritten any earlier write
  * @param periods oldest first; the last one is open. Empty until the first mutation of format version 8
  */
-public record ServingPeriods(long exactSinceMs, long lastMergeMs, List<Period> periods) {
-    /** Nothing is tracked yet. */
-    public static final ServingPeriods NONE = new ServingPeriods(0, 0, List.of());
-
+record Format10Periods(long exactSinceMs, long lastMergeMs, List<Period> periods) implements ServingPeriods {
     private static final long OPEN = Long.MAX_VALUE;
 
     /**
@@ -38,9 +32,8 @@ public record ServingPeriods(long exactSinceMs, long lastMergeMs, List<Period> p
      * @param shownBy the generations that have received the period: true if they show its writes, false if the set of a
      *     {@code replace} has superseded them. All other generations lack the period
      */
-    public record Period(
-            long generation, long startMs, long endMs, long writes, long mergedRows, Map<Long, Boolean> shownBy) {
-        public Period {
+    record Period(long generation, long startMs, long endMs, long writes, long mergedRows, Map<Long, Boolean> shownBy) {
+        Period {
             shownBy = Map.copyOf(shownBy);
         }
 
@@ -85,24 +78,24 @@ public record ServingPeriods(long exactSinceMs, long lastMergeMs, List<Period> p
         }
     }
 
-    public ServingPeriods {
+    Format10Periods {
         periods = List.copyOf(periods);
     }
 
     /** The engine's periods, with the writes up to now. If the engine tracks none yet, they are inferred from its other state. */
-    public static ServingPeriods of(EngineStatus engine) {
-        ServingPeriods stored = engine.servingPeriods();
-        GenerationInfo current = engine.generations().stream()
-                .filter(GenerationInfo::isCurrent)
-                .findFirst()
-                .orElseThrow();
-        return stored.isTracked()
-                ? stored.withOpen(open -> open.counting(current.writes() - open.mergedRows(), open.mergedRows()))
+    Format10Periods upToNow(HistoryStatus engine) {
+        GenerationInfo current = engine.currentGeneration();
+        return isTracked()
+                ? withOpen(open -> open.counting(current.writes() - open.mergedRows(), open.mergedRows()))
                 : infer(current, engine.history(), engine.servingOrder(), engine.publishedLoadId());
     }
 
+    private static Format10Periods stored(HistoryStatus engine) {
+        return (Format10Periods) engine.servingPeriods();
+    }
+
     /** Format version 7 knows which writes the previous generation lacks, but only if a {@code replace} has superseded it. */
-    private static ServingPeriods infer(
+    private static Format10Periods infer(
             GenerationInfo current, WriteHistory history, ServingOrder order, long publishedLoadId) {
         long switchId = order.replacedBy().values().stream().reduce(current.id(), Math::max);
         // Merged rows were counted together with the writes.
@@ -111,29 +104,29 @@ public record ServingPeriods(long exactSinceMs, long lastMergeMs, List<Period> p
                 .counting(hasMerged ? 0 : current.writes(), hasMerged ? current.writes() : 0);
         long exactSinceMs = history.isRecording() ? history.clockMs() + 1 : 0;
         if (switchId != current.id() || history.replaced().isEmpty()) {
-            return new ServingPeriods(exactSinceMs, 0, List.of(open));
+            return new Format10Periods(exactSinceMs, 0, List.of(open));
         }
         WriteHistory.Replaced previous =
                 history.replaced().get(history.replaced().size() - 1);
         Period shared = Period.open(current.id(), 0).between(0, previous.keepFromMs());
-        return new ServingPeriods(
+        return new Format10Periods(
                 exactSinceMs,
                 0,
                 List.of(shared.receivedBy(previous.generation(), true), open.between(previous.keepFromMs(), OPEN)));
     }
 
     /** The periods that the engine must store with a mark; called before the mark is applied. */
-    public static ServingPeriods after(HistoryMark mark, EngineStatus engine) {
-        ServingPeriods stored = engine.servingPeriods();
+    static Format10Periods after(HistoryMark mark, HistoryStatus engine) {
+        Format10Periods stored = stored(engine);
         if (!stored.isTracked() && !mark.tracksPeriods()) {
-            return NONE;
+            return stored(engine);
         }
-        ServingPeriods now = stored.isTracked() ? stored : of(engine);
+        Format10Periods now = stored.isTracked() ? stored : stored.upToNow(engine);
         if (engine.history().isRecording()) {
             return now;
         }
         // A new history has no entries from closed periods.
-        return new ServingPeriods(
+        return new Format10Periods(
                 0,
                 0,
                 now.periods.stream()
@@ -148,19 +141,18 @@ public record ServingPeriods(long exactSinceMs, long lastMergeMs, List<Period> p
      * @param to the current generation after the publish
      * @param mergedRows the rows that the load adds to the current generation
      */
-    public static ServingPeriods after(
-            Publish publish, EngineStatus engine, WriteHistory next, long to, long mergedRows) {
+    static Format10Periods after(Publish publish, HistoryStatus engine, WriteHistory next, long to, long mergedRows) {
         if (!engine.servingPeriods().isTracked() && !publish.tracksPeriods()) {
-            return NONE;
+            return stored(engine);
         }
         long nowMs = next.isRecording() ? next.clockMs() : 0;
-        ServingPeriods before = of(engine);
+        Format10Periods before = stored(engine).upToNow(engine);
         long from = before.current();
         if (from == to) {
             List<Period> counted = before.withOpen(open -> open.counting(open.writes(), open.mergedRows() + mergedRows))
                     .periods();
             boolean merges = publish.mode() != LoadMode.ROLLBACK;
-            return new ServingPeriods(before.exactSinceMs, merges ? nowMs : before.lastMergeMs, counted);
+            return new Format10Periods(before.exactSinceMs, merges ? nowMs : before.lastMergeMs, counted);
         }
         WriteHistory history = engine.history();
         long keptFromMs = history.isPinnedFor(publish.loadId()) ? history.pinFromMs() : OPEN;
@@ -179,7 +171,7 @@ public record ServingPeriods(long exactSinceMs, long lastMergeMs, List<Period> p
         // still has.
         boolean mayDeleteWrites =
                 publish.mode() == LoadMode.ROLLBACK && keptFromMs != OPEN && publish.keepsEntitiesDeleted();
-        return new ServingPeriods(before.exactSinceMs, mayDeleteWrites ? nowMs : before.lastMergeMs, bounded);
+        return new Format10Periods(before.exactSinceMs, mayDeleteWrites ? nowMs : before.lastMergeMs, bounded);
     }
 
     private List<Period> splitAt(long timeMs) {
@@ -225,27 +217,23 @@ public record ServingPeriods(long exactSinceMs, long lastMergeMs, List<Period> p
         return new ArrayList<>(combined.values());
     }
 
-    private ServingPeriods withOpen(UnaryOperator<Period> change) {
+    private Format10Periods withOpen(UnaryOperator<Period> change) {
         List<Period> next = new ArrayList<>(periods);
         next.add(change.apply(next.remove(next.size() - 1)));
-        return new ServingPeriods(exactSinceMs, lastMergeMs, next);
+        return new Format10Periods(exactSinceMs, lastMergeMs, next);
     }
 
-    /** False until the first mutation of format version 8. Until then, publishes follow the rules of version 7. */
+    @Override
     public boolean isTracked() {
         return !periods.isEmpty();
     }
 
-    /** The current generation. */
-    long current() {
+    @Override
+    public long current() {
         return periods.get(periods.size() - 1).generation();
     }
 
     /** False if the current generation never received the write of that time, or a {@code replace} has superseded it. */
-    public boolean showsWriteAt(long timeMs) {
-        return hasWriteAt(timeMs, false);
-    }
-
     boolean hasWriteAt(long timeMs, boolean evenIfSuperseded) {
         if (!isTracked() || timeMs < exactSinceMs) {
             return true;
@@ -260,7 +248,7 @@ public record ServingPeriods(long exactSinceMs, long lastMergeMs, List<Period> p
         return false;
     }
 
-    /** The stored form. */
+    @Override
     public byte[] encode() {
         int longs = 2
                 + periods.stream()
@@ -280,7 +268,7 @@ public record ServingPeriods(long exactSinceMs, long lastMergeMs, List<Period> p
     }
 
     /** The inverse of {@link #encode}. */
-    public static ServingPeriods decode(byte[] stored) {
+    static Format10Periods decode(byte[] stored) {
         ByteBuffer bytes = ByteBuffer.wrap(stored).position(2 * Long.BYTES);
         List<Period> periods = new ArrayList<>();
         while (bytes.hasRemaining()) {
@@ -291,6 +279,6 @@ public record ServingPeriods(long exactSinceMs, long lastMergeMs, List<Period> p
             }
             periods.add(period);
         }
-        return new ServingPeriods(bytes.getLong(0), bytes.getLong(Long.BYTES), periods);
+        return new Format10Periods(bytes.getLong(0), bytes.getLong(Long.BYTES), periods);
     }
 }

@@ -1,4 +1,4 @@
-package dev.sluice.replica.engine;
+package dev.sluice.replica.history;
 
 import dev.sluice.replica.mutation.Change.Publish;
 import java.nio.ByteBuffer;

@@ -1,4 +1,4 @@
-package dev.sluice.replica.engine;
+package dev.sluice.replica.history;
 
 import dev.sluice.replica.mutation.Change.RowChange;
 import java.nio.ByteBuffer;
@@ -7,7 +7,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.Range;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
@@ -22,12 +21,15 @@ import org.rocksdb.WriteBatch;
  *
  * <p>Writes are grouped into segments, so that a trim is one range deletion and a publish can read just the writes since its
  * preparation. An entry's key is the segment's end time, the segment's first decree and the row's key. Its value is the time of the
- * write, a flag that is 0 for a delete, and the row's value. Replicas cut their segments differently, but {@link HistoryCursor} gives
+ * write, a byte of flags, since format version 11 the write's sequence number, and the row's value unless it is a delete.
+ * Replicas cut their segments differently, but {@link HistoryCursor} gives
  * the same writes on all of them.
  */
-final class HistoryStore {
+public final class HistoryStore {
     static final int PREFIX_BYTES = 2 * Long.BYTES;
-    static final int VALUE_HEADER_BYTES = Long.BYTES + 1;
+
+    private static final int HAS_VALUE = 1;
+    private static final int HAS_SEQUENCE = 2;
 
     /** A segment spans this fraction of the history, so there are few of them however long a pin lasts. */
     private static final int SEGMENTS = 4;
@@ -36,7 +38,7 @@ final class HistoryStore {
 
     private static final int BYTES_PER_ROW = 64;
 
-    private final RocksDatabase database;
+    private final HistoryDatabase database;
     private volatile WriteHistory state;
     private volatile ServingPeriods periods;
 
@@ -52,7 +54,7 @@ final class HistoryStore {
 
     private volatile boolean compactsEagerly;
 
-    HistoryStore(RocksDatabase database, long appliedDecree) throws RocksDBException {
+    public HistoryStore(HistoryDatabase database, long appliedDecree) throws RocksDBException {
         this.database = database;
         state = database.readHistory(false);
         periods = database.readServingPeriods();
@@ -60,16 +62,16 @@ final class HistoryStore {
         hasGarbage = !state.equals(WriteHistory.NONE);
     }
 
-    WriteHistory state() {
+    public WriteHistory state() {
         return state;
     }
 
-    ServingPeriods periods() {
+    public ServingPeriods periods() {
         return periods;
     }
 
     /** Adds the history of the rows to their batch, and writes it without waiting. Only while the history is recorded. */
-    synchronized void writeRows(WriteBatch batch, long decree, long timeMs, List<RowChange> rows)
+    public synchronized void writeRows(WriteBatch batch, long decree, long timeMs, List<RowChange> rows)
             throws RocksDBException {
         WriteHistory next = state.afterWrites(timeMs);
         long nowMs = next.clockMs();
@@ -79,8 +81,13 @@ final class HistoryStore {
             prefix = prefix(segmentEndMs, decree);
             segment = prefix;
         }
+        int index = 0;
+        for (RowChange row : EntityExpiry.clientWrites(rows)) {
+            long sequence = periods instanceof WriteLedger ? RecordedWrite.sequenceOf(decree, index++) : 0;
+            batch.put(database.history(), entryKey(prefix, row.key()), encode(nowMs, sequence, row.value()));
+        }
+        // A publish writes again the rows that only got another expiry.
         for (RowChange row : rows) {
-            batch.put(database.history(), entryKey(prefix, row.key()), entry(nowMs, row.value()));
             writtenBytes += bytesOf(row);
         }
         if (nowMs != state.clockMs()) {
@@ -99,19 +106,33 @@ final class HistoryStore {
     }
 
     /** The approximate size of a write, in memory or in an uncompressed file. */
-    static long bytesOf(RowChange write) {
+    public static long bytesOf(RowChange write) {
         byte[] value = write.value();
         return BYTES_PER_ROW + (long) write.key().length + (value == null ? 0 : value.length);
     }
 
-    private static byte[] entry(long timeMs, byte @Nullable [] value) {
-        ByteBuffer entry = ByteBuffer.allocate(VALUE_HEADER_BYTES + (value == null ? 0 : value.length))
-                .putLong(timeMs);
-        return value == null ? entry.array() : entry.put((byte) 1).put(value).array();
+    private static byte[] encode(long timeMs, long sequence, byte @Nullable [] value) {
+        ByteBuffer entry = ByteBuffer.allocate(
+                        Long.BYTES + 1 + (sequence == 0 ? 0 : Long.BYTES) + (value == null ? 0 : value.length))
+                .putLong(timeMs)
+                .put((byte) ((value == null ? 0 : HAS_VALUE) | (sequence == 0 ? 0 : HAS_SEQUENCE)));
+        if (sequence != 0) {
+            entry.putLong(sequence);
+        }
+        return value == null ? entry.array() : entry.put(value).array();
+    }
+
+    static RecordedWrite decode(byte[] rowKey, byte[] stored, boolean isInRound) {
+        ByteBuffer entry = ByteBuffer.wrap(stored);
+        long timeMs = entry.getLong();
+        int flags = entry.get();
+        long sequence = (flags & HAS_SEQUENCE) == 0 ? 0 : entry.getLong();
+        byte[] value = (flags & HAS_VALUE) == 0 ? null : Arrays.copyOfRange(stored, entry.position(), stored.length);
+        return new RecordedWrite(new RowChange(rowKey, value), timeMs, sequence, isInRound);
     }
 
     /** Adds the state after a mark to the batch, deletes the segments that it no longer needs, and writes without waiting. */
-    synchronized void writeMark(WriteBatch batch, WriteHistory next, ServingPeriods nextPeriods)
+    public synchronized void writeMark(WriteBatch batch, WriteHistory next, ServingPeriods nextPeriods)
             throws RocksDBException {
         byte[] end = firstNeeded(next);
         boolean trims = mayHaveEntryBefore(end);
@@ -128,7 +149,7 @@ final class HistoryStore {
     }
 
     /** Called once the batch of a mark or a publish, which holds the state, is written. */
-    synchronized void onWritten(WriteHistory next, ServingPeriods nextPeriods) {
+    public synchronized void onWritten(WriteHistory next, ServingPeriods nextPeriods) {
         // A write must not overwrite the entry of an earlier period, which another generation may show.
         boolean beginsPeriod =
                 nextPeriods.isTracked() && (!periods.isTracked() || periods.current() != nextPeriods.current());
@@ -140,7 +161,7 @@ final class HistoryStore {
     }
 
     /** Those of the keys that have an entry. */
-    Set<ByteBuffer> findRecorded(List<byte[]> keys) throws RocksDBException {
+    public Set<ByteBuffer> findRecorded(List<byte[]> keys) throws RocksDBException {
         Set<ByteBuffer> recorded = new HashSet<>();
         if (keys.isEmpty() || !state.isRecording()) {
             return recorded;
@@ -169,23 +190,23 @@ final class HistoryStore {
      * @param decree segments that begin at or before it no longer change; later writes begin after it
      * @param writtenBytes {@link HistoryStore#writtenBytes} at the boundary
      */
-    record Cut(long decree, long writtenBytes) {
-        static final Cut START = new Cut(0, 0);
+    public record Cut(long decree, long writtenBytes) {
+        public static final Cut START = new Cut(0, 0);
     }
 
     /** Ends the current segment. */
-    synchronized Cut cut() {
+    public synchronized Cut cut() {
         segment = null;
         return new Cut(lastDecree, writtenBytes);
     }
 
     /** The size of the writes recorded since the engine was opened. */
-    synchronized long writtenBytes() {
+    public synchronized long writtenBytes() {
         return writtenBytes;
     }
 
     /** Estimates the stored size of the segments that hold the writes since that time. */
-    long estimateBytesSince(long fromMs) {
+    public long estimateBytesSince(long fromMs) {
         try (Slice first = new Slice(prefix(fromMs, 0));
                 Slice end = new Slice(prefix(Long.MAX_VALUE, Long.MAX_VALUE))) {
             return database.db()
@@ -198,7 +219,7 @@ final class HistoryStore {
     }
 
     /** Frees the space of trimmed segments. Called after a flush, because deleting files is durable immediately. */
-    void reclaim() throws RocksDBException {
+    public void reclaim() throws RocksDBException {
         if (hasGarbage || compactsEagerly) {
             setCompactsEagerly(!hasEntryBefore(prefix(Long.MAX_VALUE, 0), database.readOptions()));
         }
@@ -218,13 +239,7 @@ final class HistoryStore {
     /** Deleting a range of files skips level 0, and an empty history gets no further files that would trigger its compaction. */
     private void setCompactsEagerly(boolean eagerly) throws RocksDBException {
         if (eagerly != compactsEagerly) {
-            database.db()
-                    .setOptions(
-                            database.history(),
-                            MutableColumnFamilyOptions.builder()
-                                    .setLevel0FileNumCompactionTrigger(
-                                            eagerly ? 1 : RocksSettings.LEVEL0_COMPACTION_FILES)
-                                    .build());
+            database.compactHistoryEagerly(eagerly);
             compactsEagerly = eagerly;
         }
     }

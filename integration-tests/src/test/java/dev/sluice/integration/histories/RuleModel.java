@@ -1,0 +1,190 @@
+package dev.sluice.integration.histories;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The rule, for one entity: an app serves its export, plus every client write since that export, in order. A discarded write stays
+ * discarded. Times are in milliseconds.
+ */
+final class RuleModel {
+    static final long NEVER = Long.MAX_VALUE;
+
+    /** The generations, most recently served first. */
+    final List<Generation> generations = new ArrayList<>();
+
+    record Field(String value, long expiryMs) {}
+
+    enum Kind {
+        HSET,
+        HDEL,
+        DEL,
+        EXPIRE
+    }
+
+    /** @param expiryMs the one that {@code EXPIRE} or {@code PERSIST} set, or that the client saw after its {@code HSET} */
+    record Write(long atMs, Kind kind, String name, long expiryMs) {}
+
+    /**
+     * @param writes the undiscarded ones, including those that the export stands for
+     * @param shown those that are applied on top of the export
+     * @param deleted the fields that mode {@code behind} leaves out, or {@code *} for all
+     */
+    record Generation(long id, Map<String, Field> fields, Set<Write> writes, Set<Write> shown, Set<String> deleted) {
+        Generation(long id, Map<String, Field> fields) {
+            this(id, new TreeMap<>(fields), ordered(List.of()), ordered(List.of()), new TreeSet<>());
+        }
+
+        Generation copy() {
+            return new Generation(id, new TreeMap<>(fields), ordered(writes), ordered(shown), new TreeSet<>(deleted));
+        }
+    }
+
+    private static Set<Write> ordered(Collection<Write> writes) {
+        Set<Write> set = new TreeSet<>(Comparator.comparingLong(Write::atMs));
+        set.addAll(writes);
+        return set;
+    }
+
+    Generation current() {
+        return generations.get(0);
+    }
+
+    static Map<String, Field> live(Map<String, Field> fields, long nowMs) {
+        Map<String, Field> live = new TreeMap<>(fields);
+        live.values().removeIf(field -> field.expiryMs() <= nowMs);
+        return live;
+    }
+
+    /** The expiry that a write to the field inherits; empty if the entity does not exist. */
+    private static Optional<Long> expiryOf(Map<String, Field> fields, String name, long nowMs) {
+        Map<String, Field> live = live(fields, nowMs);
+        return Stream.concat(Stream.ofNullable(live.get(name)), live.values().stream())
+                .findFirst()
+                .map(Field::expiryMs);
+    }
+
+    /** As in Redis, a change of expiry needs the entity, and {@code PERSIST} an entity that expires. */
+    void write(Kind kind, String name, long expiryMs, long nowMs) {
+        Optional<Long> expiry = expiryOf(current().fields(), name, nowMs);
+        if (kind != Kind.EXPIRE || (expiry.isPresent() && (expiryMs != NEVER || expiry.get() != NEVER))) {
+            Write write = new Write(nowMs, kind, name, kind == Kind.HSET ? expiry.orElse(NEVER) : expiryMs);
+            apply(current(), List.of(write), Map.of());
+        }
+    }
+
+    /** A written field lives as long as the incoming entity, until a client deletes the entity or sets its expiry. */
+    private static void apply(Generation to, List<Write> writes, Map<String, Field> incoming) {
+        Map<String, Field> fields = to.fields();
+        boolean followsExport = true;
+        for (Write write : writes) {
+            switch (write.kind()) {
+                case HSET -> {
+                    Optional<Long> expiry =
+                            followsExport ? expiryOf(incoming, write.name(), write.atMs()) : Optional.empty();
+                    fields.put(write.name(), new Field("written at " + write.atMs(), expiry.orElse(write.expiryMs())));
+                    to.deleted().remove(write.name());
+                }
+                case HDEL -> {
+                    fields.remove(write.name());
+                    to.deleted().add(write.name());
+                }
+                case DEL -> {
+                    fields.clear();
+                    to.deleted().add("*");
+                }
+                case EXPIRE ->
+                    live(fields, write.atMs())
+                            .forEach((name, field) -> fields.put(name, new Field(field.value(), write.expiryMs())));
+            }
+            followsExport &= write.kind() == Kind.HSET || write.kind() == Kind.HDEL;
+            to.writes().add(write);
+            to.shown().add(write);
+        }
+    }
+
+    List<Write> writesSince(long asOfMs) {
+        return current().writes().stream()
+                .filter(write -> write.atMs() >= asOfMs)
+                .toList();
+    }
+
+    /** An as-of time of {@link #NEVER} discards the writes. */
+    void replace(long id, Map<String, Field> set, long asOfMs) {
+        Generation next = new Generation(id, set);
+        if (asOfMs != NEVER) {
+            next.writes().addAll(current().writes());
+            apply(next, writesSince(asOfMs), set);
+        }
+        generations.add(0, next);
+    }
+
+    /** A field that a client wrote or deleted keeps its value. If that value is the client's, it lives at least as long as the incoming entity. */
+    void merge(Map<String, Field> set, long asOfMs) {
+        List<Write> writes = writesSince(asOfMs);
+        Generation replayed = new Generation(0, set);
+        apply(replayed, writes, set);
+        if (replayed.deleted().contains("*")) {
+            current().deleted().add("*");
+            return;
+        }
+        boolean hasSetExpiry = writes.stream().anyMatch(write -> write.kind() == Kind.EXPIRE);
+        Set<String> written = writes.stream().map(Write::name).collect(Collectors.toSet());
+        replayed.fields().forEach((name, field) -> {
+            Field served = current().fields().get(name);
+            if (!written.contains(name)
+                    || (served != null
+                            && served.value().equals(field.value())
+                            && !hasSetExpiry
+                            && field.expiryMs() > served.expiryMs())) {
+                current().fields().put(name, field);
+                current().deleted().remove(name);
+            }
+        });
+        written.stream()
+                .filter(name -> !current().fields().containsKey(name))
+                .forEach(current().deleted()::add);
+    }
+
+    void mergeBehind(Map<String, Field> set, long nowMs) {
+        Set<String> taken = new HashSet<>(live(current().fields(), nowMs).keySet());
+        taken.addAll(current().deleted());
+        set.forEach((name, field) -> {
+            if (!taken.contains(name) && !taken.contains("*")) {
+                current().fields().put(name, field);
+            }
+        });
+    }
+
+    /** The undiscarded writes that the generation of this age lacks. */
+    List<Write> lackedBy(int age) {
+        return current().writes().stream()
+                .filter(write -> !generations.get(age).writes().contains(write))
+                .toList();
+    }
+
+    void rollBack(int age, boolean keepsWrites) {
+        Generation target = generations.get(age);
+        if (keepsWrites && !lackedBy(age).isEmpty()) {
+            // In order: no older write wins over one that the target has.
+            Set<Write> all = ordered(current().writes());
+            all.addAll(target.writes());
+            long firstMs = lackedBy(age).get(0).atMs();
+            apply(
+                    target,
+                    all.stream().filter(write -> write.atMs() >= firstMs).toList(),
+                    new TreeMap<>(target.fields()));
+        }
+        generations.add(0, generations.remove(age));
+    }
+}

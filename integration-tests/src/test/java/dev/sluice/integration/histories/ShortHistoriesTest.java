@@ -1,0 +1,177 @@
+package dev.sluice.integration.histories;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.sluice.bulkload.sst.SstOptions;
+import dev.sluice.bulkload.sst.SstWriter;
+import dev.sluice.common.file.testing.CrashableFileSystem;
+import dev.sluice.common.rpc.FormatVersions;
+import dev.sluice.replica.engine.Engine;
+import dev.sluice.replica.engine.EngineOptions;
+import dev.sluice.replica.engine.RocksEngineFactory;
+import dev.sluice.replica.engine.testing.InMemoryEngineFactory;
+import dev.sluice.replica.mutation.Change.RowChange;
+import dev.sluice.testing.Effort;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** B.30 to B.32: every short history of writes, loads, rollbacks, restores and renames gives the result of the {@link RuleModel}. */
+@Tag("long")
+final class ShortHistoriesTest {
+    private static final int SAMPLE_STEPS = 9;
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void everyShortHistoryFollowsTheRule() {
+        int steps = Integer.getInteger("sluice.steps", Effort.count(4, 6));
+
+        assertThat(explore(new History(FormatVersions.NEWEST, new MemoryStorage()), steps))
+                .isGreaterThan(10_000);
+    }
+
+    @Test
+    void theCheckFindsTheFaultsOfFormat10() {
+        for (List<Step> fault : List.of(
+                List.of(Step.CHECKPOINT, Step.DEL, Step.RESTORE, Step.REPLACE_EARLIER),
+                List.of(Step.HSET_OTHER_FIELD, Step.REPLACE_NEW, Step.REPLACE_OLD),
+                List.of(Step.REPLACE_NEW, Step.HSET_OTHER_FIELD, Step.REPLACE_RECENT),
+                List.of(Step.REPLACE_NEW, Step.EXPIRE),
+                List.of(Step.REPLACE, Step.REPLACE, Step.HSET_OTHER_FIELD, Step.ROLLBACK_KEEPING))) {
+            play(FormatVersions.NEWEST, fault);
+            assertThatThrownBy(() -> play(10, fault), "%s", fault).isInstanceOf(AssertionError.class);
+        }
+    }
+
+    private static void play(int format, List<Step> steps) {
+        History history = new History(format, new MemoryStorage());
+        for (Step step : steps) {
+            history = history.then(step);
+        }
+    }
+
+    /** Returns the number of histories. Equal states have equal times, so only siblings can be equal. */
+    private static long explore(History history, int stepsLeft) {
+        Set<List<Object>> seen = new HashSet<>();
+        long count = 0;
+        for (Step step : Step.values()) {
+            if (history.allows(step) && (stepsLeft > 1 || step != Step.CHECKPOINT)) {
+
+                History next = history.then(step);
+                count += 1 + (stepsLeft > 1 && seen.add(next.state()) ? explore(next, stepsLeft - 1) : 0);
+            }
+        }
+        return count;
+    }
+
+    static LongStream seeds() {
+        Long one = Long.getLong("sluice.seed");
+        long first = Long.getLong("sluice.seeds.first", 0);
+        return one == null ? LongStream.range(first, first + Effort.seeds(12, 300)) : LongStream.of(one);
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void rocksDbFollowsTheRuleThroughRestarts(long seed) {
+        SplittableRandom random = new SplittableRandom(seed);
+        try (RocksStorage storage = new RocksStorage(random.split())) {
+            History history = new History(FormatVersions.NEWEST, storage);
+            for (int done = 0; done < SAMPLE_STEPS; ) {
+                Step step = List.of(Step.values()).get(random.nextInt(Step.values().length));
+                if (history.allows(step)) {
+                    history = history.then(step);
+                    done++;
+                }
+            }
+        }
+    }
+
+    private static final class MemoryStorage implements DecidedApp.Storage {
+        private static final Path FILE = Path.of("/set");
+
+        private List<RowChange> staged = List.of();
+        private final Engine empty =
+                new InMemoryEngineFactory(new CrashableFileSystem(), file -> staged).open(Path.of("/engine"), true);
+
+        @Override
+        public Engine create() {
+            return next(empty);
+        }
+
+        @Override
+        public Engine next(Engine engine) {
+            return InMemoryEngineFactory.fork(engine);
+        }
+
+        @Override
+        public List<Path> stage(List<RowChange> rows) {
+            staged = rows;
+            return List.of(FILE);
+        }
+    }
+
+    private final class RocksStorage implements DecidedApp.Storage, AutoCloseable {
+        private final RocksEngineFactory factory = new RocksEngineFactory(EngineOptions.DEFAULT);
+        private final IdentityHashMap<Engine, Path> open = new IdentityHashMap<>();
+        private final SplittableRandom random;
+        private int names;
+
+        RocksStorage(SplittableRandom random) {
+            this.random = random;
+        }
+
+        @Override
+        public Engine create() {
+            return open(directory.resolve("engine-" + names++));
+        }
+
+        private Engine open(Path path) {
+            Engine engine = factory.open(path, true);
+            open.put(engine, path);
+            return engine;
+        }
+
+        @Override
+        public Engine next(Engine engine) {
+            if (random.nextInt(4) > 0) {
+                return engine;
+            }
+            engine.flush();
+            engine.close();
+            return open(Objects.requireNonNull(open.remove(engine)));
+        }
+
+        @Override
+        public List<Path> stage(List<RowChange> rows) {
+            try (SstWriter writer = new SstWriter(number -> directory.resolve(names++ + ".sst"), SstOptions.DEFAULTS)) {
+                for (RowChange row : rows) {
+                    writer.add(row.key(), Objects.requireNonNull(row.value()));
+                }
+                return writer.finish();
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+
+        @Override
+        public void close() {
+            open.keySet().forEach(Engine::close);
+            factory.close();
+        }
+    }
+}

@@ -1,0 +1,183 @@
+package dev.sluice.integration.load;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.sluice.integration.redis.RespClient;
+import dev.sluice.integration.redis.TestGateway;
+import dev.sluice.shell.fileset.FilesetCommand;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import picocli.CommandLine;
+
+/** B.30 to B.32 as users see them: Redis clients write, and commands load, roll back and report. */
+@Tag("long")
+class WritesAndLoadsTest extends LoadCommandFixture {
+    private static final String REPLACE = "--mode=replace";
+
+    private TestGateway gateway;
+    private RespClient redis;
+    private String ttlSeconds = "";
+
+    @BeforeEach
+    void connect() throws IOException {
+        gateway = TestGateway.writing(onebox.layout().metaServers(), "app", app);
+        redis = new RespClient(gateway.port());
+    }
+
+    @AfterEach
+    void disconnect() throws IOException {
+        redis.close();
+        gateway.close();
+    }
+
+    @Test
+    void expiryBelongsToTheEntity() throws IOException {
+        ttlSeconds = "100000";
+        loadTable("monday", REPLACE, now()).exits(0);
+        String tuesday = now();
+        redis.call("HSET", "1", "own", "written");
+        redis.pipeline(List.of(
+                List.of("MULTI"),
+                List.of("HSET", "2", "own", "written"),
+                List.of("EXPIRE", "2", "5000"),
+                List.of("EXEC")));
+        redis.call("PERSIST", "3");
+
+        ttlSeconds = "200000";
+        loadTable("tuesday", REPLACE, tuesday).exits(0);
+
+        assertThat(ttls("1", "day", "own")).allMatch(ttl -> ttl > 190_000);
+        assertThat(ttls("2", "day", "own")).allMatch(ttl -> ttl > 0 && ttl <= 5_001);
+        assertThat(ttls("3", "day")).containsExactly(-1L);
+        assertThat(List.of(day("1"), day("2"), day("3"))).containsOnly("tuesday");
+    }
+
+    @Test
+    void anEarlierExportGetsItsWritesBackAndABadOneIsNotRetried() throws IOException {
+        String monday = now();
+        loadTable("monday", REPLACE, monday).exits(0);
+        redis.call("DEL", "1");
+        redis.call("HSET", "1", "day", "rewritten");
+        String tuesday = now();
+        loadTable("bad", REPLACE, tuesday, "--if-newer").exits(0);
+        loadTable("merged").exits(0);
+
+        assertThat(loadTable("monday", REPLACE, monday).exits(0).warnings())
+                .contains("kept 2 client writes, and dropped 4 merged rows");
+
+        assertThat(List.of(day("1"), day("2"))).containsExactly("rewritten", "monday");
+        assertThat(loadTable("bad", REPLACE, tuesday, "--if-newer").exits(4).err())
+                .contains("rolled back or replaced");
+        assertThat(loadTable("corrected", REPLACE, tuesday, "--if-newer")
+                        .exits(0)
+                        .result())
+                .isEqualTo("loaded");
+    }
+
+    @Test
+    void onlyWrittenPartitionsNeedAHistory() throws IOException {
+        loadTable("monday", REPLACE).exits(0);
+        loadTable("tuesday", REPLACE).exits(0);
+        redis.call("HSET", "1", "day", "written");
+        assertThat(shell(0, "query_generations -a " + app))
+                .contains("export_as_of", "rollback_target", "oldest_as_of", "any");
+
+        assertThat(shell(0, "rollback_bulk_load -w --keep-writes -a " + app)).contains("kept 1 client write");
+        assertThat(List.of(day("1"), day("2"))).containsExactly("written", "monday");
+
+        assertThat(loadTable("merged").exits(0).warnings()).contains("may have overwritten any of 1 client write");
+        assertThat(loadTable("wednesday", REPLACE).exits(4).err()).contains("--discard-writes");
+        assertThat(loadTable("wednesday", REPLACE, "--hide-writes").exits(0).warnings())
+                .contains("discarded 1 client write");
+    }
+
+    @Test
+    void aRetentionOfZeroChangesNoMeaning() throws IOException {
+        loadTable("monday", REPLACE, "--env=replica.keep_writes_seconds=0").exits(0);
+        assertThat(redis.call("EXPIRE", "1", "5000").text()).isEqualTo("1");
+        String tuesday = now();
+        loadTable("tuesday", REPLACE, tuesday).exits(0);
+        assertThat(shell(0, "query_bulk_load_status -a " + app)).contains("kept 0 client writes");
+        assertThat(day("1")).isEqualTo("tuesday");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--mode=replace", "--mode=merge"})
+    void theComparisonOfAHeldLoadAccountsForItsKeptWrites(String mode) throws IOException {
+        loadTable("monday", REPLACE, now()).exits(0);
+        String tuesday = now();
+        redis.call("HSET", "1", "day", "written");
+        redis.call("HSET", "new", "day", "written");
+        loadTable("tuesday", mode, tuesday, "--hold").exits(0);
+        redis.call("DEL", "2");
+
+        JsonNode all = diff();
+        assertThat(all.path("entities").toString())
+                .contains("\"added\":0,\"removed\":0,\"changed\":2,\"same\":" + (mode.equals(REPLACE) ? 2 : 1));
+        assertThat(all.path("warnings")).isEmpty();
+        assertThat(diff("--key=1").path("fields").findValuesAsText("change")).containsExactly("same");
+        assertThat(shell(0, "publish_bulk_load -a " + app)).contains("the load kept 4 client writes");
+    }
+
+    private JsonNode diff(String... options) throws IOException {
+        StringWriter out = new StringWriter();
+        int code = new CommandLine(new FilesetCommand())
+                .setOut(new PrintWriter(out))
+                .execute(with(options, "diff", "--json", "--app=" + app, meta(onebox)));
+        assertThat(code).isZero();
+        return new ObjectMapper().readTree(out.toString());
+    }
+
+    /** An as-of time after all writes so far. */
+    private static String now() {
+        long lastMs = System.currentTimeMillis() + 2;
+        await().pollInterval(Duration.ofMillis(1)).until(() -> System.currentTimeMillis() > lastMs);
+        return "--as-of=" + Instant.now();
+    }
+
+    private Run loadTable(String day, String... options) throws IOException {
+        Path file = directory.resolve(day + ".csv");
+        Files.writeString(
+                file,
+                Stream.of(1, 2, 3, 4)
+                        .map(id -> id + "," + day + "," + ttlSeconds + "\n")
+                        .collect(Collectors.joining("", "id,day,ttl\n", "")));
+        return run(
+                onebox,
+                with(
+                        options,
+                        file.toString(),
+                        "--app=" + app,
+                        "--root=" + root(),
+                        "--hash-key=id",
+                        "--fields=day",
+                        "--ttl=ttl"));
+    }
+
+    private String day(String key) throws IOException {
+        return redis.call("HGET", key, "day").text();
+    }
+
+    private List<Long> ttls(String key, String... fields) throws IOException {
+        return redis.call(with(fields, "HTTL", key, "FIELDS", Integer.toString(fields.length))).texts().stream()
+                .map(Long::valueOf)
+                .toList();
+    }
+}

@@ -1,0 +1,90 @@
+package dev.sluice.meta.load;
+
+import dev.sluice.bulkload.load.Export;
+import dev.sluice.common.data.StoredValue;
+import dev.sluice.meta.state.App;
+import dev.sluice.meta.state.DataTimes;
+import dev.sluice.meta.state.LoadHistory;
+import dev.sluice.meta.state.LoadedExport;
+import dev.sluice.meta.state.MetaState;
+import dev.sluice.meta.state.PartlyLoaded;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * What an app's current generation serves, as far as the meta state knows. Loads, rollbacks and renames compare their rows with it.
+ *
+ * @param isPartlyLoaded a partition lacks rows that were loaded
+ * @param hasOnlyExpiredRows all loaded rows have expired
+ */
+public record ServedData(App app, LoadHistory history, boolean isPartlyLoaded, boolean hasOnlyExpiredRows, long nowMs) {
+    public static ServedData of(MetaState state, App app, long nowMs) {
+        long now = Integer.toUnsignedLong(StoredValue.expiryNow(nowMs));
+        // Only the count of live rows covers finished sets, layers and deletes, but a merge raises it.
+        boolean hasExpired = state.loads()
+                .sizesOf(app.id())
+                .baseline()
+                .filter(size -> !Objects.equals(size.rows(), 0L)
+                        && Objects.equals(size.liveAt(now).rows(), 0L))
+                .isPresent();
+        return new ServedData(app, state.loadHistoryOf(app.id()), PartlyLoaded.isMarked(app), hasExpired, nowMs);
+    }
+
+    public long generation() {
+        return history.dataTimes().generation();
+    }
+
+    /** The export or app checkpoint that filled the generation. */
+    public Optional<Export> base() {
+        return Optional.ofNullable(history.servedExports().base());
+    }
+
+    /** The export inside that app checkpoint. */
+    public Optional<Export> restoredExport() {
+        return Optional.ofNullable(history.dataTimes().exportsOf(generation()).restored())
+                .map(LoadedExport::export);
+    }
+
+    /** The latest as-of time among the base and the merges since; 0 if none is known. */
+    public long newestMs() {
+        return history.servedExports().newestMs(nowMs);
+    }
+
+    /** False if loading the export again would give other rows, because rows have expired. */
+    boolean isFresh(Export export) {
+        return !hasOnlyExpiredRows && (export.expiresAtMs() == 0 || export.expiresAtMs() > nowMs);
+    }
+
+    /** The exports of known content in all recorded generations, including those of other times. */
+    Stream<LoadedExport> everLoaded() {
+        DataTimes times = history.dataTimes();
+        return times.byGeneration().keySet().stream().flatMap(times::loadedInto);
+    }
+
+    /** True if a load has said up to when the rows are current. */
+    public boolean isDated() {
+        return history.servedLoads().stream()
+                .anyMatch(load -> load.origin().hasAsOf() || load.origin().readsCheckpoint());
+    }
+
+    /** True if the rows include guarded writes from an app checkpoint, which replicas take for loaded rows. */
+    public boolean hasRestoredWrites() {
+        return history.servesRestoredWrites();
+    }
+
+    /** Client writes before this time came with an app checkpoint, so the write history lacks them; 0 for none. */
+    public long restoredWritesEndMs() {
+        return history.restoredWritesEndMs(app);
+    }
+
+    /** Client writes before this time went to an app that this one has replaced; 0 for none. */
+    public long inheritedWritesEndMs() {
+        return history.inheritedWritesEndMs();
+    }
+
+    /** No load can keep the writes since an earlier time. The primaries' write histories may set a later limit. */
+    public long oldestAsOfMs() {
+        return Math.max(restoredWritesEndMs(), inheritedWritesEndMs());
+    }
+}

@@ -1,0 +1,37 @@
+package dev.sluice.replica.atomic;
+
+import dev.sluice.bulkload.load.KeepWrites.History;
+import dev.sluice.common.FormatFeature;
+import dev.sluice.common.data.ValueFormat;
+import dev.sluice.replica.history.HistoryStatus;
+import dev.sluice.replica.history.WriteLedger;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The limits of {@code EXPIRE} and {@code PERSIST} while replicas follow the rules of format version 10. The write history then records the
+ * rewritten rows with their values, which would win over the next export.
+ */
+public record Format10Expiry(History history) {
+    /** Null if the replica follows today's rules. A load that was pinned before the upgrade is published by the old ones. */
+    public static @Nullable Format10Expiry of(HistoryStatus engine, int format, History history) {
+        boolean isUpgraded = engine.servingPeriods() instanceof WriteLedger
+                || (FormatFeature.WRITE_LEDGER.isIn(format) && engine.history().pinLoadId() == 0);
+        return isUpgraded ? null : new Format10Expiry(history);
+    }
+
+    /** Where {@code default_ttl} stands in for {@code EXPIRE}, each write renews its field. */
+    boolean renewsFields(TableValueCodec values) {
+        return history == History.ALWAYS && values.defaultTtlSeconds() > 0;
+    }
+
+    boolean refuses(EntityRows rows, TableValueCodec values, byte[] entity, boolean isOnlyString) {
+        // Loaded rows have no timetag. Apps of other value formats cannot be loaded.
+        List<EntityRows.Live> loaded = new ArrayList<>(1);
+        if (history != History.NEVER && values.format() == ValueFormat.V1) {
+            rows.visit(entity, row -> values.format().timetag(row.value()) != 0 || !loaded.add(row));
+        }
+        return !loaded.isEmpty() || (history == History.ALWAYS && !isOnlyString);
+    }
+}

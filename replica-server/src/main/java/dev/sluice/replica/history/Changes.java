@@ -1,0 +1,46 @@
+package dev.sluice.replica.history;
+
+/**
+ * Sums up the changes of a partition during some time.
+ *
+ * @param writes the rows that clients wrote or deleted, and their deletes and expiries of entities
+ * @param isCountIncomplete there were further writes before the engine counted them
+ * @param lastWriteMs no write is later; 0 if there is none
+ * @param lastGuardedMs the same for the writes that a {@code replace} must not discard unasked
+ * @param mergedRows the rows and deletes that loads merged
+ */
+public record Changes(long writes, boolean isCountIncomplete, long lastWriteMs, long lastGuardedMs, long mergedRows) {
+    static final Changes NONE = new Changes(0, false, 0, 0, 0);
+
+    public boolean hasWrites() {
+        return lastWriteMs > 0;
+    }
+
+    Changes plus(Changes other) {
+        return new Changes(
+                writes + other.writes,
+                isCountIncomplete || other.isCountIncomplete,
+                Math.max(lastWriteMs, other.lastWriteMs),
+                Math.max(lastGuardedMs, other.lastGuardedMs),
+                mergedRows + other.mergedRows);
+    }
+
+    Changes withMergedRows(long rows) {
+        return new Changes(writes, isCountIncomplete, lastWriteMs, lastGuardedMs, rows);
+    }
+
+    /** The changes that may precede a time, if {@code laterWrites} of the writes follow it. */
+    Changes before(long timeMs, long laterWrites) {
+        return new Changes(
+                writes - laterWrites,
+                isCountIncomplete,
+                Math.min(lastWriteMs, timeMs - 1),
+                Math.min(lastGuardedMs, timeMs - 1),
+                mergedRows);
+    }
+
+    /** The rest of {@link #before}. */
+    Changes since(long timeMs, long laterWrites) {
+        return new Changes(laterWrites, false, lastWriteMs, lastGuardedMs >= timeMs ? lastGuardedMs : 0, 0);
+    }
+}

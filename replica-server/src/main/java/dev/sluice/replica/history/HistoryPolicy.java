@@ -1,0 +1,97 @@
+package dev.sluice.replica.history;
+
+import dev.sluice.bulkload.load.KeepWrites;
+import dev.sluice.bulkload.load.LoadOrder;
+import dev.sluice.common.FormatFeature;
+import dev.sluice.replica.mutation.Change.HistoryMark;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+
+/**
+ * Decides on a primary when the write history starts, ends, and is trimmed or pinned, and whether a load can keep the writes that it asks
+ * for. The app env sets only how long writes are kept: a load starts a history if it needs one.
+ *
+ * @param format the format version that the cluster writes
+ * @param datedSinceMs the engine knows the time of every write at or after this time; 0 if the meta leader cannot tell
+ */
+public record HistoryPolicy(HistoryStatus engine, int format, long datedSinceMs, LoadOrder order) {
+    /** Trims are this many times as frequent as the retention time is long. */
+    private static final int TRIMS_PER_RETENTION = 20;
+
+    private static final long TRIM_MS_MIN = 1_000;
+
+    /** True if the ordered load keeps writes, and is not published yet. */
+    public boolean needsPin() {
+        return order.keepsWrites() && !order.cleansUp() && engine.publishedLoadId() < order.loadId();
+    }
+
+    /**
+     * The mark that brings the history closer to its wanted state; empty if it has that state.
+     *
+     * @param keepMs how long the app keeps writes; 0 if it needs no history
+     * @param unwrittenSinceMs gives a time since which no client has written, so that a new history can begin there; 0 if unknown
+     */
+    public Optional<HistoryMark> findMark(long keepMs, long nowMs, LongSupplier unwrittenSinceMs) {
+        return findUnstamped(keepMs, nowMs, unwrittenSinceMs)
+                .map(mark -> hasLedger()
+                        ? mark.keepingLedger()
+                        : FormatFeature.SERVING_PERIODS.isIn(format) ? mark.trackingPeriods() : mark);
+    }
+
+    private Optional<HistoryMark> findUnstamped(long keepMs, long nowMs, LongSupplier unwrittenSinceMs) {
+        WriteHistory history = engine.history();
+        if (!history.isRecording()) {
+            return keepMs > 0 || needsPin()
+                    ? Optional.of(new HistoryMark(true, unwrittenSinceMs.getAsLong(), 0, 0))
+                    : Optional.empty();
+        }
+        if (needsPin()) {
+            // Nothing is trimmed while the load lasts, whatever happens to the env.
+            return history.isPinnedFor(order.loadId()) || findRefusal().isPresent()
+                    ? Optional.empty()
+                    : Optional.of(new HistoryMark(true, 0, order.loadId(), Math.max(keepFromMs(), history.sinceMs())));
+        }
+        if (keepMs == 0) {
+            return Optional.of(new HistoryMark(false, 0, 0, 0));
+        }
+        long trimBeforeMs = Math.max(0, nowMs - keepMs);
+        boolean isDue = trimBeforeMs - history.sinceMs() >= Math.max(TRIM_MS_MIN, keepMs / TRIMS_PER_RETENTION);
+        boolean needsUpgrade = hasLedger() && !(engine.servingPeriods() instanceof WriteLedger);
+        return isDue || needsUpgrade || history.pinLoadId() != 0
+                ? Optional.of(new HistoryMark(true, trimBeforeMs, 0, 0))
+                : Optional.empty();
+    }
+
+    private boolean hasLedger() {
+        return FormatFeature.WRITE_LEDGER.isIn(format);
+    }
+
+    private long keepFromMs() {
+        return order.keepFrom().asOfMs().orElseGet(() -> checkRollback().keepFromMs());
+    }
+
+    private RollbackCheck checkRollback() {
+        return RollbackCheck.of(engine, Long.parseLong(order.manifestDigest()), format);
+    }
+
+    /** Why the ordered load cannot keep the writes; empty if it can. Only while the history is recorded. */
+    public Optional<String> findRefusal() {
+        if (order.isRollback()) {
+            return Optional.ofNullable(checkRollback().refusal());
+        }
+        return keepFromMs() >= oldestAsOfMs()
+                ? Optional.empty()
+                : Optional.of(KeepWrites.describeShortHistory(keepFromMs(), oldestAsOfMs(), order.isReplace()));
+    }
+
+    /** The oldest as-of time that a load can have now; {@link Long#MAX_VALUE} if that is unknown until a history has started. */
+    public long oldestAsOfMs() {
+        WriteHistory history = engine.history();
+        long sinceMs = history.isRecording() ? history.sinceMs() : Long.MAX_VALUE;
+        if (!hasLedger()) {
+            return sinceMs;
+        }
+        long knownSinceMs = datedSinceMs == 0 ? sinceMs : Math.min(datedSinceMs, sinceMs);
+        return Math.max(knownSinceMs, WriteLedger.of(engine).oldestAsOfMs(history));
+    }
+}

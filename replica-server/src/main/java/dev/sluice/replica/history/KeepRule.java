@@ -1,0 +1,74 @@
+package dev.sluice.replica.history;
+
+import dev.sluice.common.data.StoredKey;
+import dev.sluice.common.data.StoredValue;
+import dev.sluice.replica.mutation.Change.RowChange;
+import java.util.Arrays;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a publish stores for a key, given the undiscarded client writes since its as-of time. A switch of generations applies the writes to
+ * the incoming rows in order. A merge leaves the keys that clients wrote as they are.
+ *
+ * @param incoming the rows of the set, or of a rollback's target
+ * @param served the rows before the publish
+ * @param asOfMs for a rollback, the time of the first write that its target lacks
+ * @param cleanedAtMs when a rollback's target was last served. Replicas may have removed its rows that expired before, so no result may
+ *     depend on those
+ */
+record KeepRule(
+        StoredRows incoming, StoredRows served, boolean isMerge, long asOfMs, long cleanedAtMs, LongPredicate isKept)
+        implements WriteReplay.Rule {
+    @Override
+    public boolean counts(RecordedWrite write) {
+        return isKept.test(write.timeMs());
+    }
+
+    @Override
+    public RowChange ofWrittenKey(RecordedWrite write, EntityOperationLog entity) {
+        byte[] written = entity.isDeletedAfter(write) ? null : write.change().value();
+        byte[] inheriting = written == null ? null : withIncomingExpiry(written, write, entity);
+        if (isMerge) {
+            byte[] row = served.find(write.key());
+            if (inheriting == null || entity.setsExpiry() || row == null || !onlyExtends(inheriting, row)) {
+                return new RowChange(write.key(), row);
+            }
+        }
+        byte[] value = inheriting == null ? written : inheriting;
+        return new RowChange(write.key(), value == null ? null : entity.applyExpiries(value, write, 0));
+    }
+
+    /**
+     * As on a primary, a field without a TTL takes the expiry of the row that it overwrites, or else of the entity's first row. Null if it
+     * keeps its expiry: a client has set that or deleted the entity since the export, or the entity is not among the incoming rows.
+     */
+    private byte @Nullable [] withIncomingExpiry(byte[] value, RecordedWrite write, EntityOperationLog entity) {
+        if (!EntityExpiry.followsExport(value, asOfMs) || entity.hasOperationBefore(write)) {
+            return null;
+        }
+        int now = StoredValue.expiryNow(Math.max(write.timeMs(), cleanedAtMs));
+        byte[] source = incoming.find(write.key());
+        for (byte[] from = entity.prefix; source == null || StoredValue.hasExpired(source, now); ) {
+            RowChange row = incoming.first(from, StoredKey.after(entity.prefix));
+            if (row == null) {
+                return null;
+            }
+            source = row.value();
+            from = StoredRows.successor(row.key());
+        }
+        return StoredValue.of(
+                StoredValue.expireTsSeconds(source), StoredValue.timetag(value), StoredValue.userData(value));
+    }
+
+    /** A merge may extend the life of a written row, but only if no load has overwritten it. Of an expired row, only the header may be left. */
+    private static boolean onlyExtends(byte[] value, byte[] row) {
+        boolean isSameWrite = StoredValue.timetag(value) == StoredValue.timetag(row)
+                && (row.length == StoredValue.HEADER_BYTES
+                        || Arrays.equals(StoredValue.userData(value), StoredValue.userData(row)));
+        // As an unsigned number, the predecessor of NEVER is the largest.
+        return isSameWrite
+                && Integer.compareUnsigned(StoredValue.expireTsSeconds(value) - 1, StoredValue.expireTsSeconds(row) - 1)
+                        > 0;
+    }
+}

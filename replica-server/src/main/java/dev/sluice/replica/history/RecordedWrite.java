@@ -1,0 +1,27 @@
+package dev.sluice.replica.history;
+
+import dev.sluice.replica.mutation.Change.RowChange;
+import java.util.Comparator;
+
+/**
+ * An entry of the write history.
+ *
+ * @param timeMs on the history's clock
+ * @param sequence orders the writes of one millisecond; 0 before format version 11
+ * @param isInRound it belongs to the round of writes that is being replayed
+ */
+public record RecordedWrite(RowChange change, long timeMs, long sequence, boolean isInRound) {
+    static final Comparator<RecordedWrite> ORDER =
+            Comparator.comparingLong(RecordedWrite::timeMs).thenComparingLong(RecordedWrite::sequence);
+
+    /** A mutation has fewer rows than this number of bits can count. */
+    private static final int INDEX_BITS = 22;
+
+    public static long sequenceOf(long decree, int indexInMutation) {
+        return (decree << INDEX_BITS) + indexInMutation;
+    }
+
+    public byte[] key() {
+        return change.key();
+    }
+}

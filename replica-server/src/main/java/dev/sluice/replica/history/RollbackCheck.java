@@ -1,0 +1,27 @@
+package dev.sluice.replica.history;
+
+import dev.sluice.common.FormatFeature;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a rollback to a generation would hide, and whether it can keep the writes.
+ *
+ * @param writes the undiscarded client writes that the target never received
+ * @param mergedRows the rows and deletes that were merged into the current generation, and that the target never received
+ * @param lacksDiscardedWrites the target also lacks writes that its own {@code replace} discarded
+ * @param keepFromMs a rollback that keeps writes must keep those at or after this time
+ * @param refusal why a rollback cannot keep writes; null if it can
+ */
+public record RollbackCheck(
+        long writes,
+        long mergedRows,
+        boolean lacksDiscardedWrites,
+        long keepFromMs,
+        @Nullable String refusal) {
+    /** Checks a rollback of the engine's current generation to the target, in a cluster that writes the given format. */
+    public static RollbackCheck of(HistoryStatus engine, long target, int format) {
+        return !FormatFeature.WRITE_LEDGER.isIn(format) && engine.servingPeriods() instanceof Format10Periods periods
+                ? Format10RollbackCheck.of(engine, periods.upToNow(engine), target)
+                : WriteLedger.of(engine).checkRollback(target, engine.history());
+    }
+}

@@ -1,0 +1,71 @@
+package dev.sluice.replica.history;
+
+import dev.sluice.replica.mutation.Change.HistoryMark;
+import dev.sluice.replica.mutation.Change.Publish;
+import java.util.List;
+
+/**
+ * Which generations have the client writes and merged rows of each period between two generation switches. It is computed from mutations
+ * alone, so all replicas agree on it, as far as they keep the same generations; only the counts in reports may differ.
+ * The first mark or publish of format version 11 turns
+ * {@link Format10Periods} into a {@link WriteLedger}.
+ */
+public sealed interface ServingPeriods permits WriteLedger, Format10Periods {
+    /** The periods of a new engine. */
+    static ServingPeriods none() {
+        return new Format10Periods(0, 0, List.of());
+    }
+
+    /** The periods to store with a mark; called before the mark is applied, with the history after it. */
+    static ServingPeriods after(HistoryMark mark, HistoryStatus engine, WriteHistory next) {
+        return mark.keepsLedger() || engine.servingPeriods() instanceof WriteLedger
+                ? WriteLedger.of(engine).afterMark(next)
+                : Format10Periods.after(mark, engine);
+    }
+
+    /** The periods to store with a publish; called before the publish is applied. */
+    static ServingPeriods after(Publish publish, HistoryStatus engine, PublishResult result) {
+        return publish.keepsLedger() || engine.servingPeriods() instanceof WriteLedger
+                ? WriteLedger.of(engine).afterPublish(publish, engine, result)
+                : Format10Periods.after(publish, engine, result.history(), result.generation(), result.mergedRows());
+    }
+
+    /**
+     * What a publish has done.
+     *
+     * @param history the history after it
+     * @param generation the current generation after it
+     * @param mergedRows the rows that it added to the current generation
+     * @param keptWrites the entries of the history that it applied
+     */
+    record PublishResult(WriteHistory history, long generation, long mergedRows, long keptWrites) {}
+
+    /** True if the current generation serves writes that a {@code replace} must not discard unasked. */
+    static boolean servesGuardedWrites(HistoryStatus engine) {
+        if (engine.guardedWrites().lastMs() == 0) {
+            return false;
+        }
+        return engine.servingPeriods() instanceof WriteLedger
+                ? WriteLedger.of(engine).served().lastGuardedMs() > 0
+                : engine.guardedWrites().areServed();
+    }
+
+    /** The time that the engine stores as that of its last write. A ledger compares it with the history's clock. */
+    default long writeTimeMs(long mutationTimeMs, WriteHistory history) {
+        return this instanceof WriteLedger ? Math.max(mutationTimeMs, history.clockMs()) : mutationTimeMs;
+    }
+
+    /** False until the first mutation of format version 8. Until then, nothing is stored. */
+    boolean isTracked();
+
+    /** The current generation; only if the periods are tracked. */
+    long current();
+
+    /** The stored form. */
+    byte[] encode();
+
+    /** The inverse of {@link #encode}. */
+    static ServingPeriods decode(byte[] stored) {
+        return LedgerCodec.isLedger(stored) ? LedgerCodec.decode(stored) : Format10Periods.decode(stored);
+    }
+}
