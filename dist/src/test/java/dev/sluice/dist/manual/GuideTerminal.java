@@ -17,8 +17,10 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -34,6 +36,7 @@ final class GuideTerminal {
     private static final String SAMPLE_EPOCH = "1766246400000";
     private static final String SAMPLE_PUBLIC_KEY = "MCowBQYDK2VwAyEA…";
     private static final Pattern PRINTS_EPOCH = Pattern.compile("checkpoint_app|mark_epoch|checkpoints --from");
+    private static final Pattern NOTES_TIME = Pattern.compile("([A-Z]+)=\\$\\(date -u \\+%FT%T\\.%3NZ\\)");
     private static final Pattern EPOCH = Pattern.compile("\\b\\d{13}\\b");
     private static final Pattern PATH =
             Pattern.compile("(?<=[\\s='\"])(/[a-z]|[\\w-]+\\.(csv|tsv|jsonl|parquet|pem)\\b)");
@@ -47,6 +50,7 @@ final class GuideTerminal {
     private final Path shared;
     private final Path own;
     private final String publicKey;
+    private final Map<String, Instant> times = new HashMap<>();
     private String epoch = SAMPLE_EPOCH;
 
     /** The guides share {@code /tmp}, where the README leaves its input and bulk-load.md its file set. Each has its own copy of all other paths. */
@@ -67,7 +71,17 @@ final class GuideTerminal {
     /** Runs a command, requires that it succeeds, and returns its output. */
     String run(String line) throws IOException, InterruptedException {
         assertThat(line).as("a command that runs may name only the onebox").doesNotContainPattern(OTHER_ADDRESS);
+        Matcher time = NOTES_TIME.matcher(line);
+        if (time.matches()) {
+            times.put(
+                    "$" + time.group(1),
+                    Instant.parse(system(line + "; echo $" + time.group(1)).strip()));
+            return "";
+        }
         String local = substituted(line);
+        for (Map.Entry<String, Instant> noted : times.entrySet()) {
+            local = local.replace(noted.getKey(), noted.getValue().toString());
+        }
         List<String> words = Guide.words(local);
         String output = switch (words.get(0)) {
             case "bin/sluice", "sluice" -> sluice(words.subList(1, words.size()));

@@ -66,8 +66,6 @@ final class GuidesTest {
             "needs the Parquet plugin",
             "fileset import",
             "needs a Pegasus backup",
-            "--as-of|--keep-writes",
-            "needs a write history that reaches back to that time",
             "--tls-trusted",
             "needs a cluster with TLS",
             "fault-point \\S+ halt",

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the scripts of {@code docs/daily-load.md} against oneboxes. */
+/** Runs the scripts of the pages on {@code sluice load} against oneboxes. */
 @Tag("long")
 @Timeout(600)
 class RecipesTest {
@@ -56,7 +56,7 @@ class RecipesTest {
 
     @Test
     void theSchedulersScriptRetriesAKilledRunAndLoadsEachExportOnce() throws Exception {
-        Path script = script(0);
+        Path script = script("daily-load.md");
         Instant tuesday = Instant.now().minusSeconds(60);
         Path export = export("Oslo", 10);
         try (Cluster cluster = Cluster.start(directory.resolve("cluster"))) {
@@ -83,7 +83,7 @@ class RecipesTest {
     @Test
     void aSetIsPublishedInEveryClusterOrInNone() throws Exception {
         Programs.onPath("jq");
-        Path script = script(1);
+        Path script = script("reference/load-command.md");
         try (Cluster east = Cluster.start(directory.resolve("east"));
                 Cluster west = Cluster.start(directory.resolve("west"))) {
             everywhere(script, export("Oslo", 30), west).expectExit(0);
@@ -98,8 +98,8 @@ class RecipesTest {
         }
     }
 
-    private Path script(int index) throws IOException {
-        String text = Scripts.of("daily-load.md").get(index);
+    private Path script(String page) throws IOException {
+        String text = Scripts.of(page).get(0);
         return Scripts.writeExecutable(directory.resolve("script"), text.replace("/mnt/sluice", directory.toString()));
     }
 
