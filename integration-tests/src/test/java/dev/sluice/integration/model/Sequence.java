@@ -310,6 +310,16 @@ final class Sequence {
                 }
             }
             expected.add(model.rows().size() == before ? ":0" : ":1");
+            if (left == 1) {
+                // The entity ends without an expiry, and no later load may keep the old values of its other fields.
+                commands.add(List.of("HSET", app + ":" + id, field, "1"));
+                expected.add(model.rows().containsKey(key) ? ":0" : ":1");
+                commands.add(List.of("HINCRBYFLOAT", app + ":" + id, field, "0.5"));
+                commands.add(List.of("EXPIRE", app + ":" + id, "3600"));
+                commands.add(List.of("PERSIST", app + ":" + id));
+                expected.addAll(List.of("$1.5", ":1", ":1"));
+                model.put(key, "1.5");
+            }
         }
         steps.add("  " + commands);
         assertThat(cluster.redis(commands)).isEqualTo(expected);

@@ -1,4 +1,5 @@
 package dev.sluice.integration.simulation;
+import dev.sluice.wire.data.EntityOperationResult;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -286,9 +287,7 @@ final class Workload {
         String value = "v" + ++values;
         EntityOperation write = deletes
                 ? EntityOperations.of(EntityOperationType.DELETE, hashKey, List.of())
-                : isCounter(key)
-                        ? EntityOperations.of(EntityOperationType.INCREMENT, hashKey, List.of(SORT_KEY))
-                                .setNumber(1)
+                : isCounter(key) ? increment(hashKey, values % 2 == 0)
                         : EntityOperations.of(
                                 EntityOperationType.SET_FIELDS, hashKey, List.of(SORT_KEY, value.getBytes(UTF_8)));
         EntityOperation read = EntityOperations.of(EntityOperationType.READ, hashKey, List.of())
@@ -303,7 +302,7 @@ final class Workload {
                     Kind kind = new Put(deletes ? null : value);
                     if (isCounter(key) && !deletes) {
                         kind = new Incr(
-                                1, reply == null ? 0 : reply.getResults().get(1).getNumber());
+                                1, reply == null ? 0 : sumOf(reply.getResults().get(1)));
                     } else if (reply != null) {
                         List<KeyValue> before = reply.getResults().get(0).getRows();
                         kind = new CheckAndSet(
@@ -318,6 +317,18 @@ final class Workload {
                         remember(client, key, kind, begunAt, reply != null);
                     }
                 });
+    }
+
+    private static EntityOperation increment(byte[] hashKey, boolean isFloat) {
+        return isFloat
+                ? EntityOperations.of(EntityOperationType.INCREMENT_FLOAT, hashKey, List.of(SORT_KEY, "1.0".getBytes(UTF_8)))
+                : EntityOperations.of(EntityOperationType.INCREMENT, hashKey, List.of(SORT_KEY)).setNumber(1);
+    }
+
+    private static long sumOf(EntityOperationResult increment) {
+        return increment.isSetRows()
+                ? Long.parseLong(new String(increment.getRows().get(0).getValue().bytes(), UTF_8))
+                : increment.getNumber();
     }
 
     /** Sets the value if it is what this client read last. */

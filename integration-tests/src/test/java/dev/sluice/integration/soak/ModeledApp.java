@@ -126,6 +126,8 @@ final class ModeledApp {
         });
         puts.forEach((key, value) -> {
             commands.add(List.of("HSET", name() + ":" + key, "value", value.text()));
+            commands.add(List.of("HINCRBYFLOAT", name() + ":" + key, "sum", "0.5"));
+            commands.add(List.of("HDEL", name() + ":" + key, "sum"));
             // The pair leaves the row as it is, but every later load must replay it in order.
             commands.add(List.of("EXPIRE", name() + ":" + key, "3600"));
             commands.add(List.of("PERSIST", name() + ":" + key));
@@ -133,7 +135,7 @@ final class ModeledApp {
         });
         cluster.eventually("writes through the gateway").untilAsserted(() -> {
             try (RespClient redis = new RespClient(cluster.redisPort())) {
-                assertThat(redis.pipeline(commands)).allMatch(reply -> reply.type() == ':');
+                assertThat(redis.pipeline(commands)).allMatch(reply -> reply.type() == ':' || reply.text().equals("0.5"));
             }
         });
     }
