@@ -74,10 +74,10 @@ final class RuleModel {
                 .map(Field::expiryMs);
     }
 
-    /** As in Redis, a change of expiry needs the entity, and {@code PERSIST} an entity that expires. */
+    /** As in Redis, a change of expiry needs the entity. */
     void write(Kind kind, String name, long expiryMs, long nowMs) {
         Optional<Long> expiry = expiryOf(current().fields(), name, nowMs);
-        if (kind != Kind.EXPIRE || (expiry.isPresent() && (expiryMs != NEVER || expiry.get() != NEVER))) {
+        if (kind != Kind.EXPIRE || expiry.isPresent()) {
             Write write = new Write(nowMs, kind, name, kind == Kind.HSET ? expiry.orElse(NEVER) : expiryMs);
             apply(current(), List.of(write), Map.of());
         }

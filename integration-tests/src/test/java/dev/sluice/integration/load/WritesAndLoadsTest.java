@@ -109,6 +109,20 @@ class WritesAndLoadsTest extends LoadCommandFixture {
     }
 
     @Test
+    void discardingTheWritesOfACheckpointIsReported() throws IOException {
+        loadTable("monday", REPLACE).exits(0);
+        redis.call("HSET", "1", "day", "written");
+        shell(0, "checkpoint_app " + app + " --watch --to " + directory.resolve("backups"));
+        String checkpoint =
+                client.admin().checkpoints().query(app).orElseThrow().place();
+        run(onebox, checkpoint, "--app=" + app, "--root=" + root(), REPLACE, "--discard-writes")
+                .exits(0);
+
+        assertThat(loadTable("tuesday", REPLACE, "--discard-writes").exits(0).warnings())
+                .contains("discarded client writes");
+    }
+
+    @Test
     void aRetentionOfZeroChangesNoMeaning() throws IOException {
         loadTable("monday", REPLACE, "--env=replica.keep_writes_seconds=0").exits(0);
         assertThat(redis.call("EXPIRE", "1", "5000").text()).isEqualTo("1");

@@ -1,5 +1,4 @@
 package dev.sluice.integration.simulation;
-import dev.sluice.wire.data.EntityOperationResult;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -32,6 +31,7 @@ import dev.sluice.wire.data.CasCheckType;
 import dev.sluice.wire.data.CheckAndSetRequest;
 import dev.sluice.wire.data.EntityGroup;
 import dev.sluice.wire.data.EntityOperation;
+import dev.sluice.wire.data.EntityOperationResult;
 import dev.sluice.wire.data.EntityOperationType;
 import dev.sluice.wire.data.EntityPart;
 import dev.sluice.wire.data.GetEntitiesRequest;
@@ -287,7 +287,8 @@ final class Workload {
         String value = "v" + ++values;
         EntityOperation write = deletes
                 ? EntityOperations.of(EntityOperationType.DELETE, hashKey, List.of())
-                : isCounter(key) ? increment(hashKey, values % 2 == 0)
+                : isCounter(key)
+                        ? increment(hashKey, values % 2 == 0)
                         : EntityOperations.of(
                                 EntityOperationType.SET_FIELDS, hashKey, List.of(SORT_KEY, value.getBytes(UTF_8)));
         EntityOperation read = EntityOperations.of(EntityOperationType.READ, hashKey, List.of())
@@ -321,13 +322,16 @@ final class Workload {
 
     private static EntityOperation increment(byte[] hashKey, boolean isFloat) {
         return isFloat
-                ? EntityOperations.of(EntityOperationType.INCREMENT_FLOAT, hashKey, List.of(SORT_KEY, "1.0".getBytes(UTF_8)))
-                : EntityOperations.of(EntityOperationType.INCREMENT, hashKey, List.of(SORT_KEY)).setNumber(1);
+                ? EntityOperations.of(
+                        EntityOperationType.INCREMENT_FLOAT, hashKey, List.of(SORT_KEY, "1.0".getBytes(UTF_8)))
+                : EntityOperations.of(EntityOperationType.INCREMENT, hashKey, List.of(SORT_KEY))
+                        .setNumber(1);
     }
 
     private static long sumOf(EntityOperationResult increment) {
         return increment.isSetRows()
-                ? Long.parseLong(new String(increment.getRows().get(0).getValue().bytes(), UTF_8))
+                ? Long.parseLong(
+                        new String(increment.getRows().get(0).getValue().bytes(), UTF_8))
                 : increment.getNumber();
     }
 

@@ -135,7 +135,8 @@ final class ModeledApp {
         });
         cluster.eventually("writes through the gateway").untilAsserted(() -> {
             try (RespClient redis = new RespClient(cluster.redisPort())) {
-                assertThat(redis.pipeline(commands)).allMatch(reply -> reply.type() == ':' || reply.text().equals("0.5"));
+                assertThat(redis.pipeline(commands))
+                        .allMatch(reply -> reply.type() == ':' || reply.text().equals("0.5"));
             }
         });
     }

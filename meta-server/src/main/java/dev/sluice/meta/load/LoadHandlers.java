@@ -361,7 +361,7 @@ public final class LoadHandlers {
         }
         return state.loads()
                 .find(app.id())
-                .map(load -> withWrites(app, load, withHold(state, load, query.of(load, driver.reportsOf(load))))
+                .map(load -> withWrites(state, app, load, withHold(state, load, query.of(load, driver.reportsOf(load))))
                         .setLoadId(load.loadId()))
                 .orElseGet(() -> query.withoutLoad(app.partitionCount()))
                 .setAppId(app.id());
@@ -379,10 +379,10 @@ public final class LoadHandlers {
         return reply;
     }
 
-    private QueryBulkLoadResponse withWrites(App app, AppLoad load, QueryBulkLoadResponse reply) {
+    private QueryBulkLoadResponse withWrites(MetaState state, App app, AppLoad load, QueryBulkLoadResponse reply) {
         if (load.phase().status() == BulkLoadStatus.BLS_SUCCEED) {
             reply.setDetails(reply.isSetDetails() ? reply.getDetails() : new LoadDetails());
-            driver.writeReports().addOutcome(app, load.plan(), reply.getDetails());
+            driver.writeReports().addOutcome(app, state.loadHistoryOf(app.id()), load.plan(), reply.getDetails());
         }
         return reply;
     }

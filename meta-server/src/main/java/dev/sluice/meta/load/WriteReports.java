@@ -4,6 +4,7 @@ import dev.sluice.bulkload.load.LoadPlan;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.view.CountFormat;
 import dev.sluice.meta.state.App;
+import dev.sluice.meta.state.LoadHistory;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.wire.bulkload.LoadDetails;
 import dev.sluice.wire.bulkload.LoadMode;
@@ -39,19 +40,24 @@ final class WriteReports {
     }
 
     /** Adds to the status of a successful load what it did to client writes, if all primaries have reported that. */
-    void addOutcome(App app, LoadPlan plan, LoadDetails details) {
+    void addOutcome(App app, LoadHistory history, LoadPlan plan, LoadDetails details) {
         List<WriteOutcome> outcomes = of(app).stream()
                 .filter(report -> report.getPublishedLoadId() == plan.loadId() && report.isSetWriteOutcome())
                 .map(ReplicaReport::getWriteOutcome)
                 .toList();
-        if (outcomes.size() < app.partitionCount()) {
+        boolean isRestore = history.find(plan.loadId())
+                .filter(load -> load.origin().isRestore())
+                .isPresent();
+        if (isRestore || outcomes.size() < app.partitionCount()) {
             return;
         }
         long kept = outcomes.stream().mapToLong(WriteOutcome::getKept).sum();
         long dropped = outcomes.stream().mapToLong(WriteOutcome::getDropped).sum();
         long mergedRows =
                 outcomes.stream().mapToLong(WriteOutcome::getDroppedMergedRows).sum();
-        boolean isIncomplete = outcomes.stream().anyMatch(WriteOutcome::isIsCountIncomplete);
+        // Replicas take the writes from an app checkpoint for loaded rows.
+        boolean isIncomplete = outcomes.stream().anyMatch(WriteOutcome::isIsCountIncomplete)
+                || history.servedRestoredWritesBefore(plan.loadId());
         String writes = isIncomplete ? "client writes" : CountFormat.of(dropped, "client write");
         boolean drops = dropped > 0 || isIncomplete;
         String text;

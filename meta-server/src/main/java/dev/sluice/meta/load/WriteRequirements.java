@@ -99,7 +99,7 @@ public record WriteRequirements(ServedData served, List<ReplicaReport> primaries
                 ? Optional.empty()
                 : Optional.of(
                         "the app serves client writes from an app checkpoint, so its write history reaches back only to "
-                                + Instant.ofEpochMilli(served.restoredWritesEndMs()) + ", but the set is as of "
+                                + Instant.ofEpochMilli(oldestAsOfMs()) + ", but the set is as of "
                                 + Instant.ofEpochMilli(asOfMs) + ": " + remedy);
     }
 
@@ -109,18 +109,19 @@ public record WriteRequirements(ServedData served, List<ReplicaReport> primaries
                 ? Optional.empty()
                 : Optional.of(
                         "the app has replaced another that clients wrote to, so its write history reaches back only to "
-                                + Instant.ofEpochMilli(served.inheritedWritesEndMs()) + ", but these rows are as of "
+                                + Instant.ofEpochMilli(oldestAsOfMs()) + ", but these rows are as of "
                                 + Instant.ofEpochMilli(rowsMs) + ": " + remedy);
     }
 
     private Optional<String> findShortHistory(long asOfMs, LoadMode mode) {
-        long oldestMs = primaries.stream()
-                .mapToLong(ReplicaReport::getHistorySinceMs)
-                .max()
-                .orElse(0);
-        return asOfMs >= oldestMs
+        return asOfMs >= oldestAsOfMs()
                 ? Optional.empty()
-                : Optional.of(KeepWrites.describeShortHistory(asOfMs, oldestMs, mode == LoadMode.REPLACE));
+                : Optional.of(KeepWrites.describeShortHistory(asOfMs, oldestAsOfMs(), mode == LoadMode.REPLACE));
+    }
+
+    /** Every refusal names this time, so that a load as of it meets all requirements. */
+    private long oldestAsOfMs() {
+        return primaries.stream().mapToLong(ReplicaReport::getHistorySinceMs).reduce(served.oldestAsOfMs(), Math::max);
     }
 
     /** True if the app serves writes that a {@code replace} must not discard unasked. */

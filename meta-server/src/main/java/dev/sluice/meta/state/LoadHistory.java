@@ -117,6 +117,16 @@ public record LoadHistory(
         return dataTimes.exportsOf(dataTimes.generation()).hasGuardedWrites();
     }
 
+    /** The same for the generation that was current when the given load began. */
+    public boolean servedRestoredWritesBefore(long loadId) {
+        return loads.stream()
+                .filter(load -> load.loadId() < loadId && load.hasSucceeded() && load.switchesGeneration())
+                .findFirst()
+                .map(load -> load.mode() == LoadMode.ROLLBACK.getValue() ? load.rollbackTo() : load.loadId())
+                .filter(generation -> dataTimes.exportsOf(generation).hasGuardedWrites())
+                .isPresent();
+    }
+
     /** No write that a load has brought from an app checkpoint or a replaced app is later; 0 if there is none. */
     public long lastImportOfWritesMs() {
         // A load's id is its start time.

@@ -196,8 +196,14 @@ record EntityEvaluation(
 
     private EntityOperationResult persist(byte[] entity) {
         Live first = rows.first(entity);
-        if (first == null || expiryOf(first) == StoredValue.NEVER) {
+        if (first == null) {
             return result(false);
+        }
+        if (expiryOf(first) == StoredValue.NEVER) {
+            // The next export may have a TTL.
+            return format10 == null
+                    ? setExpiry(entity, first, StoredValue.NEVER).setNumber(0)
+                    : result(false);
         }
         return format10 != null && values.defaultTtlSeconds() > 0
                 ? refused(EntityRefusal.HAS_DEFAULT_TTL)

@@ -547,7 +547,7 @@ public final class LoadCommands {
             throw new ShellFailure("rolling app '" + name + "' back to generation " + target + " would hide "
                     + String.join(", and ", hidden)
                     + "; use --hide-writes to proceed (hidden rows are retained in their generation)"
-                    + (lacks.canKeepWrites() ? ", or --keep-writes" : "")
+                    + (lacks.canKeepWrites() ? ", or --keep-writes to keep the client writes" : "")
                     + (lacks.mergedRows() > 0 ? "; then repeat the merges" : ""));
         }
     }
