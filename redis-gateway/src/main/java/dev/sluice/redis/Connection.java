@@ -39,6 +39,8 @@ final class Connection extends ChannelInboundHandlerAdapter
     /** A parsed write takes up to 30 times the size of its input, so the limits are checked more often. */
     private static final int WRITER_CHUNK_BYTES = 8 << 10;
 
+    private static final long FLUSH_DELAY_MS_MAX = 100;
+
     /** Batches start small and grow while their results are small, so that few results are read only to be dropped. */
     private static final int FIRST_BATCH_COMMANDS = 128;
 
@@ -94,6 +96,7 @@ final class Connection extends ChannelInboundHandlerAdapter
     private boolean isAdvancing;
     private boolean isTicking;
     private boolean isWatchingDeadline;
+    private long unflushedSinceMs = Long.MAX_VALUE;
 
     /** Whether further input is ignored, and the connection closes after its last reply. */
     private boolean isEnding;
@@ -357,7 +360,7 @@ final class Connection extends ChannelInboundHandlerAdapter
                     startBatch();
                 }
             }
-            channel.flush();
+            flush();
         } while (prepareBatch());
         isAdvancing = false;
         watchDeadline();
@@ -369,6 +372,11 @@ final class Connection extends ChannelInboundHandlerAdapter
             isTicking = true;
             worker.loop.schedule(TICK_MS, () -> runOrClose(this::tick));
         }
+    }
+
+    private void flush() {
+        unflushedSinceMs = Long.MAX_VALUE;
+        channel.flush();
     }
 
     private boolean isOpen() {
@@ -414,6 +422,7 @@ final class Connection extends ChannelInboundHandlerAdapter
                     || !round.add(next.step(), next.bytes())) {
                 break;
             }
+            deadline.onSent(next.bytes());
         }
         unstartedWrites -= round.steps();
         if (isInTime) {
@@ -524,9 +533,11 @@ final class Connection extends ChannelInboundHandlerAdapter
                         abort();
                     }
                 });
-        if (session.mayWrite()) {
-            // The deadline of writes counts from the last reply, which therefore must not wait for later work.
-            channel.flush();
+        // The deadline of writes counts from the last reply, which therefore must not wait long for later work.
+        // An immediate flush would fail on a client that has sent and closed, before its writes have started.
+        unflushedSinceMs = Math.min(unflushedSinceMs, worker.loop.nowMs());
+        if (session.mayWrite() && worker.loop.nowMs() - unflushedSinceMs >= FLUSH_DELAY_MS_MAX) {
+            flush();
         }
         settle();
         return true;

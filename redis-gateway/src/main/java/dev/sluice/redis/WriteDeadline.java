@@ -23,10 +23,12 @@ final class WriteDeadline {
     /** Ticks and not milliseconds, because a busy gateway sees a close late. */
     private static final int QUIET_TICKS = 2;
 
-    /** A healthy cluster answers within this time, plus a millisecond for every few commands. */
+    /** A healthy cluster answers within this time, plus a millisecond for every few commands, and for some bytes that they write. */
     private static final long PROMPT_MS = 50;
 
     private static final int PROMPT_COMMANDS_PER_MS = 8;
+
+    private static final int PROMPT_BYTES_PER_MS = 10_000;
 
     /** Less input than this arrives in one piece. */
     private static final int SEGMENT_BYTES = 1_000;
@@ -39,6 +41,7 @@ final class WriteDeadline {
     private long lastWriteMs;
     private long inputBytes;
     private int commandsRun;
+    private long bytesSent;
     private int quietTicks;
     private boolean hasWrite;
     private boolean hasIncrement;
@@ -88,6 +91,11 @@ final class WriteDeadline {
         commandsRun += commands;
     }
 
+    /** Commands of this size go to the cluster. */
+    void onSent(long bytes) {
+        bytesSent += bytes;
+    }
+
     void onThrottled(long nowMs) {
         throttledUntilMs = nowMs + timeoutMs();
     }
@@ -95,7 +103,8 @@ final class WriteDeadline {
     /** The client has replies to read. */
     void onReply(long nowMs) {
         long silentMs = nowMs - silentSinceMs;
-        boolean isHealthy = nowMs >= throttledUntilMs && silentMs <= PROMPT_MS + commandsRun / PROMPT_COMMANDS_PER_MS;
+        boolean isHealthy = nowMs >= throttledUntilMs
+                && silentMs <= PROMPT_MS + commandsRun / PROMPT_COMMANDS_PER_MS + bytesSent / PROMPT_BYTES_PER_MS;
         boolean isExcused = switch (library.get()) {
             case GO_REDIS -> false;
             // It may be go-redis, whose resend would double the increments, or a bulk writer with an endless pipeline.
@@ -107,6 +116,7 @@ final class WriteDeadline {
         }
         silentSinceMs = nowMs;
         commandsRun = 0;
+        bytesSent = 0;
     }
 
     /** @param isReading false while the gateway would not notice further input */
@@ -137,6 +147,6 @@ final class WriteDeadline {
     }
 
     boolean mustFailReads(long arrival, long nowMs) {
-        return hasWrite && nowMs >= endMs(arrival) + READ_GRACE_MS;
+        return hasWrite && library.get().mayGiveUpSoon() && nowMs >= endMs(arrival) + READ_GRACE_MS;
     }
 }

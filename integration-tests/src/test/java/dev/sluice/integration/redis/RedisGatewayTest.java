@@ -316,6 +316,19 @@ final class RedisGatewayTest {
     }
 
     @Test
+    void aTransactionIsAppliedIfItsClientClosesAtOnce() throws IOException {
+        create("hasty", 1, 1);
+        try (RespClient redis = writable.connect()) {
+            assertThat(run(redis, "SET hasty:n 0")).isEqualTo("+OK");
+            try (RespClient sender = writable.connect()) {
+                sender.sendRaw("MULTI\r\n" + "INCR hasty:n\r\n".repeat(300) + "EXEC\r\n");
+            }
+            await().until(() -> run(redis, "GET hasty:n").equals("$300"));
+        }
+        client.admin().dropApp("hasty", 0);
+    }
+
+    @Test
     void writesAreKeptWithoutAnEnv() throws IOException {
         try (RespClient redis = writable.connect()) {
             for (int days : new int[] {0, 5}) {

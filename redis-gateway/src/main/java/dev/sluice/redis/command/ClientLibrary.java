@@ -42,4 +42,9 @@ public enum ClientLibrary {
     public int writeTimeoutMs() {
         return writeTimeoutMs;
     }
+
+    /** False if a slow read neither ends the connection nor causes a resend. */
+    public boolean mayGiveUpSoon() {
+        return this != LETTUCE && this != IOREDIS && this != NODE_REDIS;
+    }
 }
