@@ -27,17 +27,19 @@ record AddressHistory(List<AddressUse> uses) {
      * file counts, preferably one that was written at this address.
      *
      * @param isComplete whether the data provably has all writes of its last incarnation
+     * @param staleIncarnation a disk lacks the writes of all later incarnations
      */
-    static AddressHistory next(List<JsonNode> files, HostPort self, long incarnation, boolean isComplete) {
+    static AddressHistory next(
+            List<JsonNode> files, HostPort self, long incarnation, boolean isComplete, long staleIncarnation) {
         List<AddressUse> uses = new ArrayList<>();
         files.stream()
                 .map(AddressHistory::read)
                 .max(Comparator.comparing((List<AddressUse> each) -> isAt(each.get(0), self))
                         .thenComparingLong(each -> each.get(0).getLastIncarnation()))
                 .ifPresent(uses::addAll);
-        if (!isComplete) {
-            uses.forEach(use -> use.setMayLackWrites(true));
-        }
+        uses.stream()
+                .filter(use -> !isComplete || use.getLastIncarnation() > staleIncarnation)
+                .forEach(use -> use.setMayLackWrites(true));
         uses.add(0, new AddressUse(incarnation, incarnation).setAddress(self.toString()));
         for (int i = uses.size() - 1; i > 1 && uses.size() > USES_MAX; i--) {
             AddressUse older = uses.get(i);

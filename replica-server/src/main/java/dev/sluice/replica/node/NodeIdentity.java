@@ -45,6 +45,7 @@ public final class NodeIdentity {
     private static final Logger LOG = LoggerFactory.getLogger(NodeIdentity.class);
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String FILE = "node.json";
+    private static final String IN_USE = "directories_in_use";
     private static final long RAISE_MS_MAX = 1_000;
     private static final long STOP_MS_MAX = 3_000;
 
@@ -158,7 +159,8 @@ public final class NodeIdentity {
                 incarnation,
                 intact.isEmpty() && !clustersOfReplicas.isEmpty()
                         ? AddressHistory.rebuilt(provenance.self(), incarnation)
-                        : AddressHistory.next(intact, provenance.self(), incarnation, isComplete),
+                        : AddressHistory.next(
+                                intact, provenance.self(), incarnation, isComplete, findStaleIncarnation(intact)),
                 provenance,
                 format);
         int number = 0;
@@ -174,6 +176,23 @@ public final class NodeIdentity {
         known.addAll(directories.values());
         identity.settle(configured);
         return identity;
+    }
+
+    /** The last incarnation of a disk that a later one has used too, so that the disk must be an older copy; else the largest long. */
+    private static long findStaleIncarnation(List<JsonNode> files) {
+        long stale = Long.MAX_VALUE;
+        for (JsonNode disk : files) {
+            long incarnation = disk.path("incarnation").asLong();
+            for (JsonNode other : files) {
+                for (JsonNode used : other.path(IN_USE)) {
+                    if (used.equals(disk.path("directory"))
+                            && other.path("incarnation").asLong() > incarnation) {
+                        stale = Math.min(stale, incarnation);
+                    }
+                }
+            }
+        }
+        return stale;
     }
 
     /** Writes all files. Forgets the missing disks if an operator has confirmed that, and no configured directory is left out. */
@@ -339,6 +358,7 @@ public final class NodeIdentity {
                 .put("incarnation", incarnation)
                 .put("directory", directories.get(directory));
         known.forEach(json.putArray("directories")::add);
+        directories.values().forEach(json.putArray(IN_USE)::add);
         addresses.writeTo(json);
         if (FormatFeature.DATA_DIRECTORY_PATHS.isIn(formatVersion)) {
             usedPaths.forEach(json.putArray("paths")::add);

@@ -36,7 +36,7 @@ class AddressHistoryTest {
     }
 
     private List<AddressUse> start(HostPort address, long incarnation) {
-        AddressHistory history = AddressHistory.next(List.of(file), address, incarnation, true);
+        AddressHistory history = AddressHistory.next(List.of(file), address, incarnation, true, Long.MAX_VALUE);
         history.writeTo(file);
         return history.uses();
     }

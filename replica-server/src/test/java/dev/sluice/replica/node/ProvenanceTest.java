@@ -11,6 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Uses real files, whose inodes are the evidence. A copy of a block device looks like the same files after another boot. */
 class ProvenanceTest {
@@ -48,12 +49,29 @@ class ProvenanceTest {
                 .matches(use -> use.isMayLackWrites() != isComplete);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void oneRestoredDiskLacksWritesUnlessItWasMissing(boolean wasMissing) throws Exception {
+        List<Path> both = List.of(directory.resolve("first"), directory.resolve("second"));
+        start(both, 1, "boot").recordStop();
+        Path file = both.get(1).resolve("node.json");
+        byte[] backup = Files.readAllBytes(file);
+        NodeIdentity later = start(wasMissing ? both.subList(0, 1) : both, 1, "boot");
+        later.recordStop();
+        Files.write(file, backup);
+
+        assertThat(start(both, 1, "boot").addresses())
+                .filteredOn(use -> use.getLastIncarnation() == later.incarnation())
+                .singleElement()
+                .matches(use -> use.isMayLackWrites() != wasMissing);
+    }
+
     private static NodeIdentity start(Path data, int port, String boot) throws IOException {
+        return start(List.of(data), port, boot);
+    }
+
+    private static NodeIdentity start(List<Path> data, int port, String boot) throws IOException {
         return NodeIdentity.startIncarnation(
-                new LocalFileSystem(),
-                List.of(data),
-                List.of(data),
-                new Provenance(new HostPort("127.0.0.1", port), boot),
-                1);
+                new LocalFileSystem(), data, data, new Provenance(new HostPort("127.0.0.1", port), boot), 1);
     }
 }
