@@ -104,6 +104,7 @@ class AsyncAdminClientTest {
                 new Call("remoteCommand", admin -> admin.remoteCommand(REPLICA, "help", List.of())),
                 new Call("diskInfo", admin -> admin.diskInfo(REPLICA, "")),
                 new Call("replicaInfo", admin -> admin.replicaInfo(REPLICA)),
+                new Call("testReplicaDisks", admin -> admin.testReplicaDisks(REPLICA)),
                 new Call("appInfo", admin -> admin.appInfo(REPLICA)),
                 new Call("replicaDecree", admin -> admin.replicaDecree(REPLICA, PARTITION)),
                 new Call("startBulkLoad", admin -> admin.startBulkLoad(SOURCE)),
