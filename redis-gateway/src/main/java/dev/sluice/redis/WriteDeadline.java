@@ -24,7 +24,7 @@ final class WriteDeadline {
     private static final int QUIET_TICKS = 2;
 
     /** A healthy cluster answers within this time, plus a millisecond for every few commands, and for some bytes that they write. */
-    private static final long PROMPT_MS = 50;
+    private static final long PROMPT_MS = 10;
 
     private static final int PROMPT_COMMANDS_PER_MS = 8;
 

@@ -72,6 +72,16 @@ final class WritesTest {
     }
 
     @Test
+    void aClientThatNeverResendsKeepsItsReadTimeout() {
+        send("CLIENT SETINFO LIB-NAME Lettuce;INCR up;GET down");
+        gateway.runUntil(() -> gateway.nowMs() > 6_000);
+        gateway.table.fault = ErrorCode.ERR_OK;
+        gateway.runUntil(() -> client.replies.size() == 3);
+
+        assertThat(client.replies).containsExactly("+OK", ":1", "$1");
+    }
+
+    @Test
     void theRestOfALongPipelineIsAnsweredInTimeIfItArrivesLate() {
         send("INCR up;".repeat(99) + "INCR up");
         awaitWithoutResend(100);
@@ -101,6 +111,7 @@ final class WritesTest {
         "go-redis, 0, false, INCR up;",
         "other, 20, true, INCR up;",
         "other, 300, false, INCR up;",
+        "other, 30, false, INCR up;GET up;",
         "other, 100, false, INCR up;GET up;"
     })
     void aSlowPipelineWithIncrementsEndsBeforeGoRedisResendsIt(
