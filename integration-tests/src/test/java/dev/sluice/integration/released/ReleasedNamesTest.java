@@ -32,9 +32,12 @@ final class ReleasedNamesTest {
         }
     }
 
-    /** An option's type is pinned by its description, which is prose. */
+    /** An option's type is pinned by its description, which is prose. A number of bytes accepts every integer that it did before. */
     private static String inCurrentWording(String line) {
         return line.replace("a number, or one with", "a number with an optional suffix")
-                .replace("list, separated by commas", "comma-separated list");
+                .replace("list, separated by commas", "comma-separated list")
+                .replace(
+                        "bulk_load_bytes_per_second_max: integer",
+                        "bulk_load_bytes_per_second_max: bytes (a number with an optional suffix K, M, G, T)");
     }
 }

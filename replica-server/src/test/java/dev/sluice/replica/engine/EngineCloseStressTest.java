@@ -102,6 +102,8 @@ class EngineCloseStressTest {
                 Engine::estimatedRows,
                 Engine::expectSortedRows,
                 Engine::historyDigest,
+                Engine::currentGeneration,
+                engine -> engine.previewKeptWrites(1, KEY),
                 engine -> engine.prefetchRemoval(List.of(KEY)),
                 Engine::flush,
                 Engine::findWaste,
