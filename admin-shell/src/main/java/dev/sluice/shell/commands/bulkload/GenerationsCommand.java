@@ -75,7 +75,8 @@ final class GenerationsCommand extends SessionCommand {
             if (e.error() != ErrorCode.ERR_ACL_DENY && e.error() != ErrorCode.ERR_HANDLER_NOT_FOUND) {
                 throw e;
             }
-            session.warn("the times of the exports are unknown: " + e.getMessage());
+            session.warn("export_as_of and oldest_as_of need "
+                    + (e.error() == ErrorCode.ERR_ACL_DENY ? "the right to load the app" : "upgraded meta servers"));
             return new QueryLoadTargetResponse();
         }
     }
