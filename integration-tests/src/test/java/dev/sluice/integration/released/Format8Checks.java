@@ -119,7 +119,7 @@ final class Format8Checks {
         admin.rollbackBulkLoad("exported", loads.get(1).loadId());
         awaitEnd(admin, "exported");
         assertThat(loadIfNewer("monday", monday)).isEqualTo("already_served");
-        assertThat(loadIfNewer("tuesday", tuesday)).isEqualTo("loaded");
+        assertThat(loadIfNewer("tuesday", tuesday)).as("it was rolled back").isEqualTo("not_newer");
     }
 
     /** 40 of the 100 loaded rows are left, so the guard asks for 20. */
