@@ -59,11 +59,12 @@ final class WriteReports {
         boolean isIncomplete = outcomes.stream().anyMatch(WriteOutcome::isIsCountIncomplete)
                 || history.servedRestoredWritesBefore(plan.loadId());
         String writes = isIncomplete ? "client writes" : CountFormat.of(dropped, "client write");
-        boolean drops = dropped > 0 || isIncomplete;
+        boolean keeps = plan.conditionsOrNone().keepFrom().keepsWrites();
+        boolean drops = !keeps && plan.mode() != LoadMode.BEHIND.getValue() && (dropped > 0 || isIncomplete);
         String text;
         if (plan.mode() == LoadMode.BEHIND.getValue()) {
             text = "kept all client writes";
-        } else if (plan.conditionsOrNone().keepFrom().keepsWrites()) {
+        } else if (keeps) {
             text = "kept " + CountFormat.of(kept, "client write");
         } else if (!drops) {
             text = "found no client writes to keep";
