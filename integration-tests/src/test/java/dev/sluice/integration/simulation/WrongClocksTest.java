@@ -11,6 +11,7 @@ import dev.sluice.wire.bulkload.StartBulkLoadRequest;
 import java.util.List;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** One server's wall clock is wrong for a while, and nothing is lost. */
@@ -102,8 +103,8 @@ final class WrongClocksTest {
     }
 
     @ParameterizedTest
-    @ValueSource(longs = {YEAR_MS, -YEAR_MS})
-    void anAsOfTimeIsComparedWithTheClocksOfMostServers(long errorMs) {
+    @CsvSource({"1, false", "-1, false", "1, true", "-1, true"})
+    void anAsOfTimeIsComparedWithTheClocksOfMostServers(int errorYears, boolean isNewLeader) {
         scenario.put("row", StoredValue.NEVER);
         App app = scenario.cluster.state().findApp(Scenario.APP).orElseThrow();
         scenario.cluster
@@ -111,7 +112,10 @@ final class WrongClocksTest {
                 .write("set", app, List.of(StoredKey.of(new byte[] {1}, new byte[0])), StoredValue.NEVER, 1, false);
         scenario.run(1_000);
         long nowMs = scenario.cluster.world().time().wallMs();
-        scenario.leader().machine().setWallError(errorMs);
+        scenario.cluster.metas().forEach(meta -> meta.machine().setWallError(errorYears * YEAR_MS));
+        if (isNewLeader) {
+            scenario.cluster.journals().depose();
+        }
 
         assertThat(startLoadAsOf(nowMs + YEAR_MS / 2)).isEqualTo("ERR_INVALID_PARAMETERS");
         assertThat(startLoadAsOf(nowMs)).isEqualTo("ERR_OK");

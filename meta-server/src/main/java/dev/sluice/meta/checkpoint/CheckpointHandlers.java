@@ -64,8 +64,8 @@ public final class CheckpointHandlers {
     }
 
     public void register(LeaderGate gate) {
-        gate.runAsyncTimed(AdminRpcs.START_BACKUP_APP, this::start, error -> started(error, ""))
-                .readOnLoop(AdminRpcs.QUERY_BACKUP_STATUS, this::query, error -> queried(error, ""))
+        gate.withCheckedClock().runAsyncTimed(AdminRpcs.START_BACKUP_APP, this::start, error -> started(error, ""));
+        gate.readOnLoop(AdminRpcs.QUERY_BACKUP_STATUS, this::query, error -> queried(error, ""))
                 .write(AdminRpcs.CANCEL_BACKUP_APP, this::cancel, error -> canceled(error, ""))
                 .write(AdminRpcs.PAUSE_BACKUP_APP, this::pause, error -> changed(error, ""));
     }

@@ -106,7 +106,9 @@ public final class RestoreHandlers {
      * @param afterRegistration the gate for requests that count live nodes
      */
     public void register(LeaderGate gate, LeaderGate afterRegistration) {
-        afterRegistration.runAsyncTimed(AdminRpcs.START_RESTORE, this::start, error -> refused(error, ""));
+        afterRegistration
+                .withCheckedClock()
+                .runAsyncTimed(AdminRpcs.START_RESTORE, this::start, error -> refused(error, ""));
         gate.readOnLoop(AdminRpcs.QUERY_RESTORE_STATUS, this::query, RestoreHandlers::queryError);
     }
 

@@ -64,7 +64,7 @@ public final class KeepEpochHandler {
 
     /** Adds the handler to the server's handler table. */
     public void register(LeaderGate gate) {
-        gate.runAsyncFor(AdminRpcs.KEEP_EPOCH, this::keep, error -> response(error, ""));
+        gate.withCheckedClock().runAsyncFor(AdminRpcs.KEEP_EPOCH, this::keep, error -> response(error, ""));
     }
 
     private static KeepEpochResponse response(ErrorCode error, String hint) {

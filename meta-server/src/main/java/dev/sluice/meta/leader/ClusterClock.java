@@ -109,9 +109,11 @@ public final class ClusterClock {
         return ClockTolerance.agree(ownMs, medianMs) ? ownMs : medianMs;
     }
 
-    /** True while a new leader has no second clock to check {@link #laterMs} against, but may soon have one. */
+    /** True while a new leader has too few other clocks to confirm or outvote its own, but may soon have more. */
     public synchronized boolean awaitsHeartbeat() {
-        return origins.isEmpty() && !awaited.isEmpty();
+        return !awaited.isEmpty()
+                && origins.size() < 2
+                && agreeingWith(clock.wallMs()).findAny().isEmpty();
     }
 
     /** True if a majority of the running replica servers, and at least one other, agree with this replica server's clock. */

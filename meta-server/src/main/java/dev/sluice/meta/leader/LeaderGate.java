@@ -48,6 +48,7 @@ public final class LeaderGate {
     private final HostPort self;
     private final RpcHandlers handlers;
     private final boolean recovers;
+    private final boolean needsClock;
     private final @Nullable LongFunction<CompletableFuture<?>> delay;
 
     /** Identifies a retried request by its content and its connection. */
@@ -55,7 +56,7 @@ public final class LeaderGate {
 
     /** Creates a gate. If {@code recovers} is set, a server without a cluster waits for the recovery command. */
     public LeaderGate(MetaLeader leader, HostPort self, RpcHandlers handlers, boolean recovers) {
-        this(leader, self, handlers, recovers, null);
+        this(leader, self, handlers, recovers, false, null);
     }
 
     private LeaderGate(
@@ -63,11 +64,13 @@ public final class LeaderGate {
             HostPort self,
             RpcHandlers handlers,
             boolean recovers,
+            boolean needsClock,
             @Nullable LongFunction<CompletableFuture<?>> delay) {
         this.leader = leader;
         this.self = self;
         this.handlers = handlers;
         this.recovers = recovers;
+        this.needsClock = needsClock;
         this.delay = delay;
     }
 
@@ -77,7 +80,12 @@ public final class LeaderGate {
      * @param ready completes when requests can be decided, or after the given number of milliseconds
      */
     public LeaderGate delayedUntil(LongFunction<CompletableFuture<?>> ready) {
-        return new LeaderGate(leader, self, handlers, recovers, ready);
+        return new LeaderGate(leader, self, handlers, recovers, needsClock, ready);
+    }
+
+    /** Returns a gate for requests that check or record a time. Their clients retry until a new leader has compared its clock. */
+    public LeaderGate withCheckedClock() {
+        return new LeaderGate(leader, self, handlers, recovers, true, delay);
     }
 
     /**
@@ -309,6 +317,9 @@ public final class LeaderGate {
 
     private ErrorCode check() {
         if (leader.findTerm().isPresent() && leader.holdsLease()) {
+            if (needsClock && leader.clock().awaitsHeartbeat()) {
+                return ErrorCode.ERR_SERVICE_NOT_ACTIVE;
+            }
             ErrorCode without = recovers ? ErrorCode.ERR_UNDER_RECOVERY : ErrorCode.ERR_SERVICE_NOT_ACTIVE;
             return leader.state().clusterId().isEmpty() ? without : ErrorCode.ERR_OK;
         }

@@ -90,9 +90,10 @@ public final class LoadHandlers {
     }
 
     public void register(LeaderGate gate) {
-        gate.runAsyncTimed(AdminRpcs.START_BULK_LOAD, this::start, error -> started(error, ""))
-                .runAsyncTimed(AdminRpcs.START_CONDITIONAL_BULK_LOAD, this::start, error -> started(error, ""))
-                .write(AdminRpcs.PUBLISH_BULK_LOAD, this::publish, error -> published(error, ""))
+        gate.withCheckedClock()
+                .runAsyncTimed(AdminRpcs.START_BULK_LOAD, this::start, error -> started(error, ""))
+                .runAsyncTimed(AdminRpcs.START_CONDITIONAL_BULK_LOAD, this::start, error -> started(error, ""));
+        gate.write(AdminRpcs.PUBLISH_BULK_LOAD, this::publish, error -> published(error, ""))
                 .write(AdminRpcs.PUBLISH_BULK_LOAD_BY_ID, this::publish, error -> published(error, ""))
                 .write(AdminRpcs.CONTROL_BULK_LOAD, this::control, error -> controlled(error, ""))
                 .readOnLoopFor(

@@ -78,6 +78,11 @@ public record LoadTargetHandler(
 
     private CompletableFuture<QueryLoadTargetResponse> query(
             Caller caller, long timeoutMs, QueryLoadTargetRequest request) {
+        if ((request.isSetExportCheck() || request.isSetStart())
+                && leader.clock().awaitsHeartbeat()) {
+            // Clients retry. Queries without a time, such as the doctor's, need no replica server.
+            return CompletableFuture.completedFuture(reply(ErrorCode.ERR_SERVICE_NOT_ACTIVE, ""));
+        }
         Map<String, String> envs = request.isSetEnvs() ? request.getEnvs() : Map.of();
         Optional<String> problem = findEnvProblem.apply(envs);
         if (problem.isPresent()) {

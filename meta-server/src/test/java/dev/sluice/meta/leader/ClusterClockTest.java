@@ -65,6 +65,21 @@ class ClusterClockTest {
     }
 
     @Test
+    void twoClocksThatDisagreeWaitForAThird() {
+        clock.expect(node(1));
+        clock.expect(node(2));
+        clock.onHeartbeat(node(0), OptionalLong.of(time.wallMs()));
+        assertThat(clock.awaitsHeartbeat()).isFalse();
+
+        clock.onHeartbeat(node(0), OptionalLong.of(time.wallMs() - DAY_MS));
+        assertThat(clock.awaitsHeartbeat()).isTrue();
+
+        clock.onHeartbeat(node(1), OptionalLong.of(time.wallMs() - DAY_MS));
+        assertThat(clock.awaitsHeartbeat()).isFalse();
+        assertThat(clock.medianMs()).isEqualTo(time.wallMs() - DAY_MS);
+    }
+
+    @Test
     void deadServersDoNotCount() {
         sendHeartbeats(0);
         clock.remove(node(0));
