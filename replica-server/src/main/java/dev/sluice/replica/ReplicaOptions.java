@@ -112,7 +112,8 @@ public final class ReplicaOptions {
             .defaultValue(10_000)
             .range(1, 100_000_000)
             .doc("Maximum number of rows per second that one replica scans for expired rows."
-                    + " All replicas together scan at most this many, or 200,000 per event loop if that is more.");
+                    + " All replicas together scan at most this many, or 200,000 per event loop if that is more."
+                    + " Scans of rows with unknown expiry times have a separate budget, which is no larger.");
 
     public static final Option<Integer> EXPIRED_KEEP_SECONDS = Options.integer(
                     "replication", "expired_rows_keep_seconds")
