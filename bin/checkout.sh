@@ -10,7 +10,8 @@ need_maven() {
 }
 
 # Maven loads the compiler's plugins again for each module, so the C2 JIT compiler would use a core without making the build faster.
-maven_jvm='-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseParallelGC'
+maven_jvm='-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseParallelGC -XX:MetaspaceSize=256m'
+maven_jvm+=' -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote'
 # Without this option, two modules that download the same artifact share a partial file.
 concurrent_downloads=-Daether.connector.resumeDownloads=false
 parallel_modules=(-T1C "$concurrent_downloads")
@@ -18,7 +19,9 @@ parallel_modules=(-T1C "$concurrent_downloads")
 maven() {
   need_java jdk
   need_maven
-  (cd "$home" && MAVEN_OPTS=${MAVEN_OPTS:-$maven_jvm} JAVA_HOME=$(dirname "$(dirname "$java")") mvn -B "$@")
+  local jvm=$maven_jvm
+  ! has_huge_pages || jvm+=' -XX:+UseTransparentHugePages'
+  (cd "$home" && MAVEN_OPTS=${MAVEN_OPTS:-$jvm} JAVA_HOME=$(dirname "$(dirname "$java")") mvn -B "$@")
 }
 
 # Locks file descriptor 9, and waits for it unless the argument is -n. macOS has no flock command, but has Perl.

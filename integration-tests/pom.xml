@@ -13,6 +13,7 @@
   <properties>
     <!-- Clusters wait for leases and elections so often that one JVM uses about half a core. With four, requests time out while the other modules run. -->
     <test.processes>3</test.processes>
+    <test.tmpdir>${java.io.tmpdir}</test.tmpdir>
   </properties>
 
   <dependencies>
@@ -120,6 +121,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
+          <argLine>${test.jvm.args} "-Djava.io.tmpdir=${test.tmpdir}"</argLine>
           <!-- The packages soak, simulation and process have the longest tests. Start them first, so that none runs alone at the end. -->
           <runOrder>reversealphabetical</runOrder>
           <systemPropertyVariables>
