@@ -8,6 +8,7 @@ import dev.sluice.client.SluiceClient;
 import dev.sluice.common.HostPort;
 import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
+import dev.sluice.integration.process.MountedDisks;
 import dev.sluice.shell.ShellCommand;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -15,6 +16,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -34,8 +36,16 @@ class FullServersTest {
 
     @Test
     void unplaceableAppReportsTheReasonAndCountsAsUnreadable() throws Exception {
-        OneboxLayout layout = OneboxLayout.onFreePorts(directory, 1, 1)
-                // As if other data filled the disk.
+        try (MountedDisks disks = new MountedDisks(directory)) {
+            Path disk = disks.create("disk", 1024);
+            // This leaves less than the 99 % that the server must keep free.
+            Files.write(disk.resolve("others"), new byte[20 << 20]);
+            assertUnplaceable(disk.resolve("cluster"));
+        }
+    }
+
+    private void assertUnplaceable(Path cluster) throws Exception {
+        OneboxLayout layout = OneboxLayout.onFreePorts(cluster, 1, 1)
                 .with(Map.of("replication.disk_min_available_space_ratio", "99"));
         HostPort meta = layout.metaServers().get(0);
         try (Onebox onebox = Onebox.start(layout);

@@ -10,16 +10,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Small file systems in memory, which keep their content while they are unmounted. Without root, the calling test is skipped. */
-final class MountedDisks implements AutoCloseable {
+public final class MountedDisks implements AutoCloseable {
     private final Path directory;
     private final List<Path> mounted = new ArrayList<>();
 
-    MountedDisks(Path directory) {
+    public MountedDisks(Path directory) {
         this.directory = directory;
     }
 
     /** Creates a disk, and returns the path at which its content is always visible. */
-    Path create(String name, int megabytes) throws IOException {
+    public Path create(String name, int megabytes) throws IOException {
         Path disk = Files.createDirectories(directory.resolve(name));
         assumeTrue(
                 run("mount", "-t", "tmpfs", "-o", "size=" + megabytes + "m", "sluice-test", disk.toString()) == 0,
