@@ -181,10 +181,12 @@ read_test_reports() {
 }
 
 # Runs the integration tests beside the tests of the other modules. A single Maven would start them only after those have ended.
+# The first argument is the number of test JVMs for each of the other modules.
 maven_side_by_side() {
-  set -- "$concurrent_downloads" "$@"
+  local processes=-Dtest.processes=$1
+  set -- "$concurrent_downloads" "${@:2}"
   # Unlike a background job, a pipeline gets the user's Ctrl-C.
-  { maven -Ponly-integration-tests "$@" >&3 | maven -Pno-integration-tests "$@"; } 3>&1
+  { maven -Ponly-integration-tests "$@" >&3 | maven -Pno-integration-tests "$processes" "$@"; } 3>&1
 }
 
 # Runs a Maven command as the named stage, unless an earlier stage broke. Adds to $results and $durations, and sets $status.
@@ -255,8 +257,9 @@ run_checked_tests() {
     exclusion=''
   fi
   run_stage build with_build_lock maven "${parallel_modules[@]}" verify -DskipTests -Dspotless.check.skip=$skip_format
-  [ "$1" = --long ] || run_stage 'short tests' maven_side_by_side -T2 -Pbuilt package -DexcludedGroups=long
-  [ "$1" = --short ] || run_stage 'long tests' maven_side_by_side -Pbuilt package -Dgroups=long ${exclusion:+"$exclusion"}
+  [ "$1" = --long ] || run_stage 'short tests' maven_side_by_side 2 -T2 -Pbuilt package -DexcludedGroups=long
+  # With one JVM, the other modules take about as long as the integration tests, and use the CPU while those wait.
+  [ "$1" = --short ] || run_stage 'long tests' maven_side_by_side 1 -Pbuilt package -Dgroups=long ${exclusion:+"$exclusion"}
 }
 
 run_tests() {

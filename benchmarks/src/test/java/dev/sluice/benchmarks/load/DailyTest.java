@@ -19,6 +19,7 @@ class DailyTest {
     private static final int WRITTEN = DailyRows.FIRST_WRITTEN_VERSION;
 
     @Test
+    @Tag("soak")
     void aTinyRunMeasuresBothSidesOfEveryRatio(@TempDir Path directory) throws Exception {
         StopSignal stop = new StopSignal();
         DailyRun run = new DailyRun(new DailyRun.Plan(2_000, 100, 1, 1, 50), directory, stop, line -> {});

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 final class ServingBenchmarkTest {
     @Test
+    @Tag("soak")
     void aTinyRunVerifiesItsReadsAndReportsEveryScenario(@TempDir Path directory) throws Exception {
         List<Subject> subjects = List.of(Subject.SLUICE, Subject.VALKEY, Subject.KVROCKS);
         for (Subject subject : subjects) {
