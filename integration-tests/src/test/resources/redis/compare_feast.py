@@ -93,6 +93,12 @@ def convert_in_chunks(table, *rest):
     return utils._convert_arrow_to_proto(pyarrow.Table.from_batches(table.to_batches(len(table) // 3)), *rest)
 
 
+def join_sources_by_name(store, view, *rest, materialize=FeatureStore._materialize_odfv, **options):
+    """Feast joins the sources in the order of a protobuf map, which varies, and decides which of a user's rows is written last."""
+    view.source_feature_view_projections = dict(sorted(view.source_feature_view_projections.items()))
+    return materialize(store, view, *rest, **options)
+
+
 def fields(server, key):
     return {name: None if name == b"_ts:combined" else value for name, value in server.hgetall(key).items()}
 
@@ -112,6 +118,7 @@ def double(inputs: pandas.DataFrame) -> pandas.DataFrame:
 
 # The dill that Feast requires cannot serialize a function on Python 3.14. Within one process, a reference suffices.
 patch("dill.dumps", lambda function, **_: pickle.dumps(function)).start()
+patch.object(FeatureStore, "_materialize_odfv", join_sources_by_name).start()
 # Feast writes a user once for each source, and stamps the rows with the current time.
 combined = on_demand_feature_view(
     name="combined",
