@@ -35,7 +35,7 @@ record Guide(String name, String text) {
         return guides;
     }
 
-    /** Returns the code blocks that are marked with one of the languages; the empty string selects unmarked blocks. */
+    /** Returns the code blocks that are marked with one of the languages. */
     List<String> blocks(String... languages) {
         return BLOCK.matcher(text)
                 .results()
@@ -55,7 +55,7 @@ record Guide(String name, String text) {
     /** Returns every command of the blocks that hold commands. In a transcript, only lines with the prompt {@code $} are commands. */
     List<Example> examples() {
         List<Example> examples = new ArrayList<>();
-        for (String block : blocks("", "sh", "bash")) {
+        for (String block : blocks("bash")) {
             List<String> lines = block.replaceAll("\\\\\n", " ")
                     .lines()
                     .map(String::strip)

@@ -237,7 +237,7 @@ final class GuidesTest {
         Map<String, CommandLine> commands = Sluice.allCommands().getSubcommands();
         for (Guide guide : Guide.all()) {
             List<String> lines = new ArrayList<>(guide.spans());
-            guide.blocks("", "shell").forEach(block -> block.lines().forEach(lines::add));
+            guide.blocks("bash", "shell").forEach(block -> block.lines().forEach(lines::add));
             for (String line : lines) {
                 List<String> words = Guide.words(line.replaceFirst("^.*?sluice ", ""));
                 CommandLine command = words.isEmpty() ? null : commands.get(words.get(0));
@@ -289,7 +289,7 @@ final class GuidesTest {
     @Test
     void configurationExamplesAreValid() throws IOException {
         List<String> examples = Guide.all().stream()
-                .flatMap(guide -> guide.blocks("", "ini").stream())
+                .flatMap(guide -> guide.blocks("ini").stream())
                 .filter(block -> block.strip().startsWith("[") && block.contains(" = "))
                 .toList();
 
