@@ -40,7 +40,8 @@ final class EngineBackend implements BenchmarkBackend, AutoCloseable {
                 Engine engine = contestant.factory.open(place);
                 contestant.engines.add(engine);
                 contestant.decrees[i] = 1;
-                engine.publish(1, new Publish(1, LoadMode.MERGE, 1, ""), sstFiles(Path.of(fileSet.partitionPath(i))));
+                engine.writer()
+                        .publish(1, new Publish(1, LoadMode.MERGE, 1, ""), sstFiles(Path.of(fileSet.partitionPath(i))));
             }
             return contestant;
         } catch (IOException | RuntimeException e) {
@@ -65,7 +66,7 @@ final class EngineBackend implements BenchmarkBackend, AutoCloseable {
     @Override
     public void read(long row, Done done) {
         byte[] key = StoredKey.of(DataSet.hashKey(row), DataSet.sortKey(row));
-        byte[] value = engines.get(partitionOf(key)).get(key);
+        byte[] value = engines.get(partitionOf(key)).reader().get(key);
         done.done(value != null && StoredValue.userData(value).length > 0);
     }
 
@@ -74,7 +75,7 @@ final class EngineBackend implements BenchmarkBackend, AutoCloseable {
         byte[] key = StoredKey.of(DataSet.hashKey(row), DataSet.sortKey(row));
         int partition = partitionOf(key);
         byte[] stored = StoredValue.of(StoredValue.NEVER, StoredValue.timetagOf(0), value);
-        engines.get(partition).apply(++decrees[partition], List.of(new RowChange(key, stored)));
+        engines.get(partition).writer().apply(++decrees[partition], List.of(new RowChange(key, stored)));
         done.done(true);
     }
 
@@ -84,7 +85,7 @@ final class EngineBackend implements BenchmarkBackend, AutoCloseable {
         byte[] key = StoredKey.of(hashKey, DataSet.sortKey(row));
         byte[] end = StoredKey.after(StoredKey.of(hashKey, new byte[0]));
         int bytes = 0;
-        try (EngineSnapshot snapshot = engines.get(partitionOf(key)).snapshot();
+        try (EngineSnapshot snapshot = engines.get(partitionOf(key)).reader().snapshot();
                 EngineSnapshot.Cursor cursor = snapshot.cursor()) {
             cursor.seek(key);
             int rows = 0;

@@ -115,28 +115,32 @@ final class DecidedApp {
                 new TableValueCodec(ValueFormat.V1, 0),
                 ExpiryRules.of(
                         Format10Expiry.of(
-                                engine, format, hasEnv ? KeepWrites.History.ALWAYS : KeepWrites.History.ON_DEMAND),
+                                engine.status(),
+                                format,
+                                hasEnv ? KeepWrites.History.ALWAYS : KeepWrites.History.ON_DEMAND),
                         format,
                         DefaultTtlMode.NEW_KEYS),
                 bytes -> {});
-        write.evaluateEarly(engine, nowMs);
-        engine.apply(engine.appliedDecree() + 1, nowMs, write.accept());
+        write.evaluateEarly(engine.reader(), nowMs);
+        engine.writer().apply(engine.status().appliedDecree() + 1, nowMs, write.accept());
         return Optional.ofNullable(write.results().get(0).getRefusal());
     }
 
     private HistoryPolicy policy(Engine engine, LoadOrder order) {
-        return new HistoryPolicy(engine, format, history.lastImportOfWritesMs() + 1, order);
+        return new HistoryPolicy(engine.status(), format, history.lastImportOfWritesMs() + 1, order);
     }
 
     private void mark(Engine engine, LoadOrder order, boolean isWriting, long nowMs) {
-        long keepMs =
-                hasEnv || isWriting || engine.guardedWrites().lastMs() > 0 ? KeepWrites.DEFAULT_SECONDS * 1000 : 0;
-        long unwrittenSinceMs = Math.max(history.lastImportOfWritesMs(), engine.lastWriteMs()) + 1;
+        long keepMs = hasEnv || isWriting || engine.status().guardedWrites().lastMs() > 0
+                ? KeepWrites.DEFAULT_SECONDS * 1000
+                : 0;
+        long unwrittenSinceMs =
+                Math.max(history.lastImportOfWritesMs(), engine.status().lastWriteMs()) + 1;
         HistoryPolicy policy = policy(engine, order);
         for (Optional<HistoryMark> mark = policy.findMark(keepMs, nowMs, () -> unwrittenSinceMs);
                 mark.isPresent();
                 mark = policy.findMark(keepMs, nowMs, () -> unwrittenSinceMs)) {
-            engine.markHistory(engine.appliedDecree() + 1, nowMs, mark.get());
+            engine.writer().markHistory(engine.status().appliedDecree() + 1, nowMs, mark.get());
         }
     }
 
@@ -145,9 +149,9 @@ final class DecidedApp {
                 served(nowMs),
                 engines.stream()
                         .map(engine -> new ReplicaReport()
-                                .setHasGuardedWrites(ServingPeriods.servesGuardedWrites(engine))
+                                .setHasGuardedWrites(ServingPeriods.servesGuardedWrites(engine.status()))
                                 .setHistorySinceMs(
-                                        engine.history().isRecording()
+                                        engine.status().history().isRecording()
                                                 ? policy(engine, LoadOrder.NOTHING)
                                                         .oldestAsOfMs()
                                                 : 0))
@@ -155,7 +159,7 @@ final class DecidedApp {
     }
 
     RollbackCheck checkRollback(long target) {
-        return RollbackCheck.of(engines.get(0), target, format);
+        return RollbackCheck.of(engines.get(0).status(), target, format);
     }
 
     /** Runs a load or rollback whose id is the present time. Returns why it was refused, if it was. */
@@ -192,8 +196,12 @@ final class DecidedApp {
             publish = FormatFeature.WRITE_LEDGER.isIn(format) ? publish.keepingLedger() : publish;
             for (Engine engine : engines) {
                 List<Path> staged = engine == engines.get(0) && !set.isEmpty() ? storage.stage(rowsOf(set)) : List.of();
-                engine.publish(
-                        engine.appliedDecree() + 1, nowMs, origin.isRestore() ? publish.asRestore() : publish, staged);
+                engine.writer()
+                        .publish(
+                                engine.status().appliedDecree() + 1,
+                                nowMs,
+                                origin.isRestore() ? publish.asRestore() : publish,
+                                staged);
             }
             LoadPlan plan = new LoadPlan(
                     nowMs,
@@ -236,7 +244,7 @@ final class DecidedApp {
     /** What a client reads of the entity. */
     Map<String, Field> read(long nowMs) {
         Map<String, Field> fields = new TreeMap<>();
-        try (EngineSnapshot snapshot = engines.get(0).snapshot();
+        try (EngineSnapshot snapshot = engines.get(0).reader().snapshot();
                 EngineSnapshot.Cursor rows = snapshot.cursor()) {
             for (rows.seek(new byte[0]); rows.isValid(); rows.next()) {
                 int expiry = StoredValue.expireTsSeconds(rows.value());

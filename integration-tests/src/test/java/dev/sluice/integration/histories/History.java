@@ -139,8 +139,8 @@ final class History {
                 new ArrayList<>(List.of(model.generations, origins, nowMs, lastExportMs, lastChangeMs, app.history));
         state.add(saved);
         for (Engine engine : app.engines) {
-            state.add(ByteBuffer.wrap(engine.servingPeriods().encode()));
-            state.add(engine.history());
+            state.add(ByteBuffer.wrap(engine.status().servingPeriods().encode()));
+            state.add(engine.status().history());
         }
         return state;
     }
@@ -259,7 +259,7 @@ final class History {
     }
 
     private void checkOutcome(boolean drops, boolean keeps, boolean dropsMergedRows) {
-        if (app.engines.get(0).servingPeriods() instanceof WriteLedger ledger) {
+        if (app.engines.get(0).status().servingPeriods() instanceof WriteLedger ledger) {
             WriteOutcome outcome = ledger.lastOutcome();
             require(drops == (outcome.getDropped() > 0 || outcome.isIsCountIncomplete()), outcome);
             require(keeps == outcome.getKept() > 0 && dropsMergedRows == outcome.getDroppedMergedRows() > 0, outcome);
@@ -363,7 +363,7 @@ final class History {
         LoadedExport export = app.history.dataTimes().served().findFirst().orElse(null);
         Checkpoint listed = new Checkpoint(nowMs, "", "", "", nowMs, nowMs, false, false, null, false, export);
         boolean isGuarded =
-                ServingPeriods.servesGuardedWrites(app.engines.get(0)) || app.history.servesRestoredWrites();
+                ServingPeriods.servesGuardedWrites(app.engines.get(0).status()) || app.history.servesRestoredWrites();
         saved = new Saved(
                 app.app.id(),
                 RuleModel.live(model.current().fields(), nowMs),
@@ -426,7 +426,10 @@ final class History {
         }
         Engine written = app.engines.get(0);
         ReplacementLoss.LastWrites writes = new ReplacementLoss.LastWrites(
-                nowMs + 10, written.lastWriteMs(), ServingPeriods.servesGuardedWrites(written), List.of());
+                nowMs + 10,
+                written.status().lastWriteMs(),
+                ServingPeriods.servesGuardedWrites(written.status()),
+                List.of());
         List<AppCheckpoints> checkpoints = saved == null
                 ? List.of()
                 : List.of(new AppCheckpoints(saved.appId(), List.of(saved.listed()), null, 0));

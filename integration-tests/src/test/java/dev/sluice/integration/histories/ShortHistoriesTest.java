@@ -227,7 +227,7 @@ final class ShortHistoriesTest {
             if (random.nextInt(4) > 0) {
                 return engine;
             }
-            engine.flush();
+            engine.maintenance().flush();
             engine.close();
             return open(Objects.requireNonNull(open.remove(engine)));
         }

@@ -153,6 +153,7 @@ final class AdminOperationsTest {
                 assertThat(operator.scenario
                                         .replica(member, partition.gpid())
                                         .engine()
+                                        .status()
                                         .publishedLoadId()
                                 == loadId)
                         .as("%s on %s has the load", partition.gpid(), member)

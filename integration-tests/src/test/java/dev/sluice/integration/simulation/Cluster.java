@@ -548,8 +548,9 @@ final class Cluster implements StateListener {
             if (!replica.view().ballot().equals(partition.ballot())) {
                 return node + " is at ballot " + replica.view().ballot();
             }
-            if (checksInternals && (replica.engine().appliedDecree() != decree || replica.preparedDecree() != decree)) {
-                return node + " has applied " + replica.engine().appliedDecree() + " and prepared "
+            if (checksInternals
+                    && (replica.engine().status().appliedDecree() != decree || replica.preparedDecree() != decree)) {
+                return node + " has applied " + replica.engine().status().appliedDecree() + " and prepared "
                         + replica.preparedDecree() + " of " + decree;
             }
         }
@@ -577,7 +578,7 @@ final class Cluster implements StateListener {
         RoleName role = replica.view().role();
         // An ingest becomes durable before its decree, so the rows are ahead until the publish is applied again.
         boolean mayBeAhead = publishedLoads.stream()
-                .anyMatch(loadId -> loadId > replica.engine().publishedLoadId());
+                .anyMatch(loadId -> loadId > replica.engine().status().publishedLoadId());
         return !mayBeAhead && (role == RoleName.PRIMARY || role == RoleName.SECONDARY);
     }
 
@@ -588,7 +589,7 @@ final class Cluster implements StateListener {
         }
         try (EngineSnapshot snapshot = replica.rows().snapshot()) {
             ledger.requireReplayed(
-                    replica.gpid(), node.toString(), replica.engine().appliedDecree(), snapshot);
+                    replica.gpid(), node.toString(), replica.engine().status().appliedDecree(), snapshot);
         }
     }
 }

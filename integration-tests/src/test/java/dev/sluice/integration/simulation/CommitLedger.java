@@ -247,7 +247,7 @@ final class CommitLedger {
     void requireTouched(Gpid gpid, String who, long decree, Engine engine) {
         Entry entry = Objects.requireNonNull(committed(gpid).get(decree));
         for (Touched row : entry.touched()) {
-            byte[] found = engine.get(row.key());
+            byte[] found = engine.reader().get(row.key());
             if (!Arrays.equals(visible(found), visible(row.after()))) {
                 throw differs(gpid, who, decree, row.key(), found, row.after());
             }

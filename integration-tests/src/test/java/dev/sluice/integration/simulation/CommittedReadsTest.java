@@ -113,7 +113,7 @@ final class CommittedReadsTest {
         List<Integer> healthy = killServerOf(app, 0);
         int restarted = healthy.get(0);
         Replica replica = Objects.requireNonNull(app.primary(restarted).find(EpochScenario.gpid(restarted)));
-        assertThat(replica.engine().publishedLoadId()).isPositive();
+        assertThat(replica.engine().status().publishedLoadId()).isPositive();
 
         app.restart(app.primary(restarted));
         app.awaitHealthy(restarted);

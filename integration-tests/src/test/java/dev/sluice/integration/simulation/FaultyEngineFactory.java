@@ -4,10 +4,9 @@ import dev.sluice.common.data.StoredValue;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineFactory;
 import dev.sluice.replica.engine.EngineSnapshot;
+import dev.sluice.replica.engine.testing.InterceptedEngine;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -61,7 +60,8 @@ record FaultyEngineFactory(EngineFactory engines, BugTracker slips) implements E
                                     others,
                                     last.key(),
                                     StoredValue.of(1, StoredValue.timetag(value), StoredValue.userData(value)));
-                case A_REMOVAL_IS_FORGOTTEN -> value == null && isUnexpired(engine.get(last.key())) ? others : rows;
+                case A_REMOVAL_IS_FORGOTTEN ->
+                    value == null && isUnexpired(engine.reader().get(last.key())) ? others : rows;
                 default -> rows;
             };
         }
@@ -91,33 +91,25 @@ record FaultyEngineFactory(EngineFactory engines, BugTracker slips) implements E
             return engine; // the copy of a kept epoch
         }
         Slipping slipping = new Slipping(engine, slips);
-        return (Engine) Proxy.newProxyInstance(
-                Engine.class.getClassLoader(), new Class<?>[] {Engine.class}, (proxy, method, arguments) -> {
-                    switch (method.getName()) {
-                        case "apply" -> {
-                            slipping.apply((Long) arguments[0], (Long) arguments[1], rows(arguments[2]));
-                            return null;
-                        }
-                        case "publish" -> {
-                            slipping.publish(
-                                    (Long) arguments[0],
-                                    (Long) arguments[1],
-                                    (Publish) arguments[2],
-                                    paths(arguments[3]));
-                            return null;
-                        }
-                        case "get" -> {
-                            return slipping.get((byte[]) arguments[0]);
-                        }
-                        default -> {
-                            try {
-                                return method.invoke(engine, arguments);
-                            } catch (InvocationTargetException e) {
-                                throw e.getCause() == null ? e : e.getCause();
-                            }
-                        }
-                    }
-                });
+        return InterceptedEngine.of(engine, (role, method, arguments) -> {
+            switch (method.getName()) {
+                case "apply" -> {
+                    slipping.apply((Long) arguments[0], (Long) arguments[1], rows(arguments[2]));
+                    return null;
+                }
+                case "publish" -> {
+                    slipping.publish(
+                            (Long) arguments[0], (Long) arguments[1], (Publish) arguments[2], paths(arguments[3]));
+                    return null;
+                }
+                case "get" -> {
+                    return slipping.get((byte[]) arguments[0]);
+                }
+                default -> {
+                    return method.invoke(role, arguments);
+                }
+            }
+        });
     }
 
     @SuppressWarnings("unchecked") // matches the method's signature
@@ -150,7 +142,7 @@ record FaultyEngineFactory(EngineFactory engines, BugTracker slips) implements E
 
         private void apply(long decree, long timeMs, List<RowChange> rows) {
             List<RowChange> applied = slips.decree == 0 ? slips.corrupted(engine, rows) : rows;
-            engine.apply(decree, timeMs, applied);
+            engine.writer().apply(decree, timeMs, applied);
             // Record it only after the apply, during which the process may be killed and the change lost.
             if (applied != rows) {
                 slips.decree = decree;
@@ -159,7 +151,7 @@ record FaultyEngineFactory(EngineFactory engines, BugTracker slips) implements E
 
         private void publish(long decree, long timeMs, Publish publish, List<Path> staged) {
             NavigableMap<byte[], byte[]> before = unexpiredRows();
-            engine.publish(decree, timeMs, publish, staged);
+            engine.writer().publish(decree, timeMs, publish, staged);
             if (slips.decree > 0) {
                 return;
             }
@@ -184,7 +176,7 @@ record FaultyEngineFactory(EngineFactory engines, BugTracker slips) implements E
 
         private NavigableMap<byte[], byte[]> unexpiredRows() {
             NavigableMap<byte[], byte[]> rows = new TreeMap<>(Arrays::compareUnsigned);
-            try (EngineSnapshot snapshot = engine.snapshot();
+            try (EngineSnapshot snapshot = engine.reader().snapshot();
                     EngineSnapshot.Cursor cursor = snapshot.cursor()) {
                 for (cursor.seek(new byte[0]); cursor.isValid(); cursor.next()) {
                     if (StoredValue.expireTsSeconds(cursor.value()) == StoredValue.NEVER) {
@@ -196,7 +188,7 @@ record FaultyEngineFactory(EngineFactory engines, BugTracker slips) implements E
         }
 
         private byte @Nullable [] get(byte[] key) {
-            return Arrays.equals(key, wrongKey) ? wrongValue : engine.get(key);
+            return Arrays.equals(key, wrongKey) ? wrongValue : engine.reader().get(key);
         }
     }
 }

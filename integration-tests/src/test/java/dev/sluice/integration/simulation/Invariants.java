@@ -78,7 +78,7 @@ final class Invariants implements ObservedEngines.Observer {
             cluster.publishes()
                     .appliedByPrimary(
                             replica.gpid(),
-                            replica.engine().appliedDecree(),
+                            replica.engine().status().appliedDecree(),
                             cluster.world().events());
         }
         if (!view.equals(before.view)) {

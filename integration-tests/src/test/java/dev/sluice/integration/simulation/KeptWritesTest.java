@@ -126,13 +126,14 @@ final class KeptWritesTest {
                 () -> history().pinLoadId() == 0
                         && scenario.replica(primary().address(), GPID)
                                         .engine()
+                                        .reader()
                                         .historyDigest()
                                         .rows()
                                 == 0);
     }
 
     private WriteHistory history() {
-        return scenario.replica(primary().address(), GPID).engine().history();
+        return scenario.replica(primary().address(), GPID).engine().status().history();
     }
 
     private SimulatedNode primary() {

@@ -2,16 +2,14 @@ package dev.sluice.integration.simulation;
 
 import dev.sluice.common.Gpid;
 import dev.sluice.replica.engine.Engine;
+import dev.sluice.replica.engine.EngineCompaction;
 import dev.sluice.replica.engine.EngineCompaction.CompactionMark;
-import dev.sluice.replica.engine.EngineDigest;
-import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.EngineFactory;
-import dev.sluice.replica.engine.EngineSnapshot;
-import dev.sluice.replica.engine.StoredFile;
-import dev.sluice.replica.history.GenerationInfo;
-import dev.sluice.replica.history.GuardedWrites;
-import dev.sluice.replica.history.ServingOrder;
-import dev.sluice.replica.history.ServingPeriods;
+import dev.sluice.replica.engine.EngineMaintenance;
+import dev.sluice.replica.engine.EngineReader;
+import dev.sluice.replica.engine.EngineStaging;
+import dev.sluice.replica.engine.EngineStatus;
+import dev.sluice.replica.engine.EngineWriter;
 import dev.sluice.replica.history.WriteHistory;
 import dev.sluice.replica.mutation.Change.HistoryMark;
 import dev.sluice.replica.mutation.Change.Publish;
@@ -20,7 +18,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** An engine factory decorator that reports every applied mutation to an observer. */
@@ -67,45 +64,61 @@ record ObservedEngines(EngineFactory engines, Observer observer) implements Engi
     }
 
     /** Delegates explicitly instead of through a reflective proxy, because this is a hot path. */
-    private record ObservedEngine(Engine engine, Gpid gpid, Observer observer) implements Engine {
+    private record ObservedEngine(Engine engine, Gpid gpid, Observer observer)
+            implements Engine, EngineWriter, EngineCompaction {
+        @Override
+        public EngineReader reader() {
+            return engine.reader();
+        }
+
+        @Override
+        public EngineStatus status() {
+            return engine.status();
+        }
+
+        @Override
+        public EngineWriter writer() {
+            return this;
+        }
+
+        @Override
+        public EngineStaging staging() {
+            return engine.staging();
+        }
+
+        @Override
+        public EngineMaintenance maintenance() {
+            return engine.maintenance();
+        }
+
+        @Override
+        public EngineCompaction compaction() {
+            return this;
+        }
+
         @Override
         public void markHistory(long decree, long timeMs, HistoryMark mark) {
-            engine.markHistory(decree, timeMs, mark);
+            engine.writer().markHistory(decree, timeMs, mark);
             observer.onApplied(engine, gpid, decree, List.of(), null);
         }
 
         @Override
-        public WriteHistory history() {
-            return engine.history();
-        }
-
-        @Override
-        public ServingPeriods servingPeriods() {
-            return engine.servingPeriods();
-        }
-
-        @Override
-        public EngineDigest historyDigest() {
-            return engine.historyDigest();
-        }
-
-        @Override
         public void apply(long decree, long timeMs, List<RowChange> rows) {
-            engine.apply(decree, timeMs, rows);
-            if (engine.history().isRecording()) {
-                observer.onRecorded(gpid, decree, engine.history().clockMs());
+            engine.writer().apply(decree, timeMs, rows);
+            if (engine.status().history().isRecording()) {
+                observer.onRecorded(gpid, decree, engine.status().history().clockMs());
             }
             observer.onApplied(engine, gpid, decree, rows, null);
         }
 
         @Override
         public void publish(long decree, long timeMs, Publish publish, List<Path> stagedFiles) {
-            boolean isNews = publish.epoch() > engine.epoch();
-            WriteHistory history = engine.history();
+            boolean isNews = publish.epoch() > engine.status().epoch();
+            WriteHistory history = engine.status().history();
             List<RowChange> kept = history.isPinnedFor(publish.loadId())
                     ? observer.keptBy(gpid, publish, history.pinFromMs(), decree)
                     : List.of();
-            engine.publish(decree, timeMs, publish, stagedFiles);
+            engine.writer().publish(decree, timeMs, publish, stagedFiles);
             if (isNews) {
                 observer.onMarked(gpid, publish.epoch(), decree);
             }
@@ -113,29 +126,14 @@ record ObservedEngines(EngineFactory engines, Observer observer) implements Engi
         }
 
         @Override
-        public List<StoredFile> storedFiles() {
-            return engine.storedFiles();
-        }
-
-        @Override
-        public void verify(Path file) {
-            engine.verify(file);
-        }
-
-        @Override
-        public Optional<EngineException> findBackgroundDamage() {
-            return engine.findBackgroundDamage();
-        }
-
-        @Override
         public void expectSortedRows() {
-            engine.expectSortedRows();
+            engine.writer().expectSortedRows();
         }
 
         @Override
         public void mark(long decree, long epoch) {
-            boolean isNews = epoch > engine.epoch();
-            engine.mark(decree, epoch);
+            boolean isNews = epoch > engine.status().epoch();
+            engine.writer().mark(decree, epoch);
             if (isNews) {
                 observer.onMarked(gpid, epoch, decree);
             }
@@ -143,125 +141,30 @@ record ObservedEngines(EngineFactory engines, Observer observer) implements Engi
         }
 
         @Override
-        public long epoch() {
-            return engine.epoch();
-        }
-
-        @Override
-        public long appliedDecree() {
-            return engine.appliedDecree();
-        }
-
-        @Override
-        public long durableDecree() {
-            return engine.durableDecree();
-        }
-
-        @Override
-        public long publishedLoadId() {
-            return engine.publishedLoadId();
-        }
-
-        @Override
-        public GuardedWrites guardedWrites() {
-            return engine.guardedWrites();
-        }
-
-        @Override
-        public long lastWriteMs() {
-            return engine.lastWriteMs();
-        }
-
-        @Override
-        public int removeExpired(List<byte[]> keys, int expiryNow) {
-            return engine.removeExpired(keys, expiryNow);
-        }
-
-        @Override
-        public long flush() {
-            return engine.flush();
-        }
-
-        @Override
-        public boolean stagePublish(Publish publish, List<Path> stagedFiles, LongConsumer reserve) {
-            return engine.stagePublish(publish, stagedFiles, reserve);
-        }
-
-        @Override
-        public void discardPrepared() {
-            engine.discardPrepared();
-        }
-
-        @Override
-        public void preparePublish(Publish publish, List<Path> stagedFiles) {
-            engine.preparePublish(publish, stagedFiles);
-        }
-
-        @Override
-        public byte @Nullable [] get(byte[] key) {
-            return engine.get(key);
-        }
-
-        @Override
-        public byte @Nullable [] getFromMemory(byte[] key) {
-            return engine.getFromMemory(key);
-        }
-
-        @Override
-        public EngineSnapshot snapshot() {
-            return engine.snapshot();
-        }
-
-        @Override
-        public long checkpoint(Path directory) {
-            return engine.checkpoint(directory);
-        }
-
-        @Override
-        public Optional<String> findBehindConflict(List<Path> stagedFiles) {
-            return engine.findBehindConflict(stagedFiles);
-        }
-
-        @Override
-        public List<GenerationInfo> generations() {
-            return engine.generations();
-        }
-
-        @Override
-        public ServingOrder servingOrder() {
-            return engine.servingOrder();
-        }
-
-        @Override
-        public boolean dropGeneration(long id) {
-            return engine.dropGeneration(id);
-        }
-
-        @Override
         public void compact(int targetLevel, boolean rewritesLast) {
-            engine.compact(targetLevel, rewritesLast);
+            engine.compaction().compact(targetLevel, rewritesLast);
         }
 
         @Override
         public Optional<String> findWaste() {
-            return engine.findWaste();
+            return engine.compaction().findWaste();
         }
 
         @Override
         public long compactionBytes(boolean rewritesLast) {
-            return engine.compactionBytes(rewritesLast);
+            return engine.compaction().compactionBytes(rewritesLast);
         }
 
         @Override
         public void recordCompaction(CompactionMark mark) {
-            CompactionMark before = engine.lastCompaction();
-            engine.recordCompaction(mark);
+            CompactionMark before = engine.compaction().lastCompaction();
+            engine.compaction().recordCompaction(mark);
             observer.onCompacted(gpid, before, mark);
         }
 
         @Override
         public CompactionMark lastCompaction() {
-            return engine.lastCompaction();
+            return engine.compaction().lastCompaction();
         }
 
         @Override

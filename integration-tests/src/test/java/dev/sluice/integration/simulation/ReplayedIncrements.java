@@ -5,9 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineFactory;
+import dev.sluice.replica.engine.testing.InterceptedEngine;
 import dev.sluice.replica.mutation.Change.RowChange;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -40,30 +39,26 @@ final class ReplayedIncrements implements EngineFactory {
         Engine engine = engines.open(directory, allowsBehind);
         Deque<Increment> tail = tails.computeIfAbsent(directory, each -> new ArrayDeque<>());
         Map<ByteBuffer, Long> again = new HashMap<>();
-        long durable = engine.durableDecree();
+        long durable = engine.status().durableDecree();
         tail.removeIf(increment -> increment.decree() > durable || increment.decree() <= durable - LAG);
         tail.forEach(increment -> again.merge(increment.key(), 1L, Long::sum));
-        return (Engine) Proxy.newProxyInstance(
-                Engine.class.getClassLoader(), new Class<?>[] {Engine.class}, (proxy, method, arguments) -> {
-                    if (method.getName().equals("apply")) {
-                        long decree = (Long) arguments[0];
-                        engine.apply(
+        return InterceptedEngine.of(engine, (role, method, arguments) -> {
+            if (method.getName().equals("apply")) {
+                long decree = (Long) arguments[0];
+                engine.writer()
+                        .apply(
                                 decree,
                                 (Long) arguments[1],
                                 rows(arguments[2]).stream()
                                         .map(row -> operated(engine, again, tail, decree, row))
                                         .toList());
-                        return null;
-                    }
-                    if (method.getName().equals("get")) {
-                        return get(engine, again, (byte[]) arguments[0]);
-                    }
-                    try {
-                        return method.invoke(engine, arguments);
-                    } catch (InvocationTargetException e) {
-                        throw e.getCause() == null ? e : e.getCause();
-                    }
-                });
+                return null;
+            }
+            if (method.getName().equals("get")) {
+                return get(engine, again, (byte[]) arguments[0]);
+            }
+            return method.invoke(role, arguments);
+        });
     }
 
     private static RowChange operated(
@@ -83,7 +78,7 @@ final class ReplayedIncrements implements EngineFactory {
     }
 
     private static byte @Nullable [] get(Engine engine, Map<ByteBuffer, Long> again, byte[] key) {
-        byte[] value = engine.get(key);
+        byte[] value = engine.reader().get(key);
         long more = again.getOrDefault(ByteBuffer.wrap(key), 0L);
         return more == 0 ? value : stored(count(value) + more);
     }

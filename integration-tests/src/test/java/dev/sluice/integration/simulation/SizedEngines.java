@@ -5,11 +5,11 @@ import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineFactory;
 import dev.sluice.replica.engine.StoredFile;
 import dev.sluice.replica.engine.testing.InMemoryEngineFactory;
+import dev.sluice.replica.engine.testing.InterceptedEngine;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 
 /** In-memory engines that keep the files of their loads as tables, as RocksDB does, so that learners must copy them. They ignore the rows. */
 final class SizedEngines implements EngineFactory {
@@ -26,37 +26,36 @@ final class SizedEngines implements EngineFactory {
     @Override
     public Engine open(Path directory, boolean allowsBehind) {
         Engine engine = engines.open(directory, allowsBehind);
-        return Hardware.intercept(
-                Engine.class, engine, Set.of("publish", "checkpoint", "storedFiles"), (proxy, method, arguments) -> {
-                    Object result = method.invoke(engine, arguments);
-                    switch (method.getName()) {
-                        case "publish" -> {
-                            for (Object staged : (List<?>) arguments[arguments.length - 1]) {
-                                files.link(
-                                        (Path) staged,
-                                        directory.resolve(
-                                                engine.publishedLoadId() + "-" + ((Path) staged).getFileName()));
-                            }
-                        }
-                        case "checkpoint" -> {
-                            for (StoredFile table : tables(engine, directory)) {
-                                files.link(
-                                        table.path(),
-                                        ((Path) arguments[0])
-                                                .resolve(table.path().getFileName()));
-                            }
-                        }
-                        default -> result = tables(engine, directory);
+        return InterceptedEngine.of(engine, (role, method, arguments) -> {
+            Object result = method.invoke(role, arguments);
+            switch (method.getName()) {
+                case "publish" -> {
+                    for (Object staged : (List<?>) arguments[arguments.length - 1]) {
+                        files.link(
+                                (Path) staged,
+                                directory.resolve(
+                                        engine.status().publishedLoadId() + "-" + ((Path) staged).getFileName()));
                     }
-                    return result;
-                });
+                }
+                case "checkpoint" -> {
+                    for (StoredFile table : tables(engine, directory)) {
+                        files.link(
+                                table.path(),
+                                ((Path) arguments[0]).resolve(table.path().getFileName()));
+                    }
+                }
+                case "storedFiles" -> result = tables(engine, directory);
+                default -> {}
+            }
+            return result;
+        });
     }
 
     /** The tables of the generations that the engine keeps. */
     private List<StoredFile> tables(Engine engine, Path directory) throws IOException {
         List<StoredFile> tables = new ArrayList<>();
         for (String name : files.list(directory)) {
-            if (engine.generations().stream().anyMatch(generation -> name.startsWith(generation.id() + "-"))) {
+            if (engine.status().generations().stream().anyMatch(generation -> name.startsWith(generation.id() + "-"))) {
                 tables.add(new StoredFile(
                         tables.size() + 1L, directory.resolve(name), files.size(directory.resolve(name))));
             }

@@ -40,7 +40,7 @@ record DigestCommand(Replicas replicas, Clock clock) {
     }
 
     private ObjectNode digest(Replica replica) {
-        EngineStatus engine = replica.engine();
+        EngineStatus engine = replica.engine().status();
         EngineReader rows = replica.rows();
         long before = engine.appliedDecree();
         EngineDigest digest;

@@ -37,7 +37,7 @@ record GenerationsCommand(Replicas replicas) {
                     one.put("oldest_as_of_ms", replica.oldestAsOfMs());
                 }
                 ArrayNode kept = one.putArray("generations");
-                EngineStatus engine = replica.engine();
+                EngineStatus engine = replica.engine().status();
                 List<GenerationInfo> generations = engine.generations();
                 ServingOrder order = engine.servingOrder();
                 for (GenerationInfo each : generations) {

@@ -145,7 +145,7 @@ public final class ReplicaCommands {
     }
 
     private static String progress(Replica replica) {
-        EngineStatus engine = replica.engine();
+        EngineStatus engine = replica.engine().status();
         Map<String, Object> decrees = new LinkedHashMap<>();
         decrees.put("max_prepared_decree", replica.preparedDecree());
         decrees.put("last_committed_decree", replica.committedDecree());
@@ -155,7 +155,7 @@ public final class ReplicaCommands {
     }
 
     private static String trigger(Replica replica) {
-        replica.flushSoon(replica.engine().appliedDecree());
+        replica.flushSoon(replica.engine().status().appliedDecree());
         return "triggered";
     }
 }

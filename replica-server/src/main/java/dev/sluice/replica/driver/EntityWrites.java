@@ -120,8 +120,8 @@ final class EntityWrites {
         public void run() {
             try {
                 Engine engine = slot.engine();
-                seenDecree = engine.appliedDecree();
-                write.evaluateEarly(engine, loop.wallMs());
+                seenDecree = engine.status().appliedDecree();
+                write.evaluateEarly(engine.reader(), loop.wallMs());
             } catch (EngineException e) {
                 LOG.debug("An early evaluation failed; the final one handles the cause if it lasts", e);
             } finally {

@@ -80,14 +80,15 @@ final class HistoryKeeper {
     /** Starts a history if the app has no env for it, so that a load can keep the write. */
     void beforeEntityWrite() {
         hadEntityWrite = true;
-        if (startsOnDemand && isSettled() && !slot.engine().history().isRecording()) {
+        if (startsOnDemand && isSettled() && !slot.engine().status().history().isRecording()) {
             advance();
         }
     }
 
     private long keepMs() {
         return startsOnDemand
-                        && (hadEntityWrite || slot.engine().guardedWrites().lastMs() > 0)
+                        && (hadEntityWrite
+                                || slot.engine().status().guardedWrites().lastMs() > 0)
                 ? KeepWrites.DEFAULT_SECONDS * 1000
                 : envKeepMs;
     }
@@ -132,7 +133,7 @@ final class HistoryKeeper {
         if (!isSettled() || loadId != order.loadId() || !policy().needsPin()) {
             return HistoryPin.PENDING;
         }
-        WriteHistory history = slot.engine().history();
+        WriteHistory history = slot.engine().status().history();
         if (history.isPinnedFor(loadId)) {
             return HistoryPin.READY;
         }
@@ -142,32 +143,32 @@ final class HistoryKeeper {
     }
 
     private HistoryPolicy policy() {
-        return new HistoryPolicy(slot.engine(), services.format().getAsInt(), datedSinceMs, order);
+        return new HistoryPolicy(slot.engine().status(), services.format().getAsInt(), datedSinceMs, order);
     }
 
     /** See {@link HistoryPolicy#oldestAsOfMs}. Thread-safe. */
     long oldestAsOfMs() {
-        return new HistoryPolicy(slot.engine(), services.format().getAsInt(), datedSinceMs, LoadOrder.NOTHING)
+        return new HistoryPolicy(slot.engine().status(), services.format().getAsInt(), datedSinceMs, LoadOrder.NOTHING)
                 .oldestAsOfMs();
     }
 
     /** Adds to a primary's report what the meta leader needs to know about client writes. */
     void describe(ReplicaReport report) {
-        if (slot.engine().history().isRecording()) {
+        if (slot.engine().status().history().isRecording()) {
             report.setHistorySinceMs(oldestAsOfMs());
         }
         if (servesWrites()) {
             report.setServesWrites(true);
         }
-        if (slot.engine().servingPeriods() instanceof WriteLedger ledger) {
+        if (slot.engine().status().servingPeriods() instanceof WriteLedger ledger) {
             report.setWriteOutcome(ledger.lastOutcome());
         }
     }
 
     private boolean servesWrites() {
         return !slot.isVacant()
-                && slot.engine().lastWriteMs() > 0
-                && WriteLedger.of(slot.engine()).served().hasWrites();
+                && slot.engine().status().lastWriteMs() > 0
+                && WriteLedger.of(slot.engine().status()).served().hasWrites();
     }
 
     /** True if a load would discard a guarded write that is accepted now. If the partition has one already, the load fails instead. */
@@ -180,7 +181,8 @@ final class HistoryKeeper {
     }
 
     private boolean hasGuardedWrites() {
-        return !slot.isVacant() && ServingPeriods.servesGuardedWrites(slot.engine());
+        return !slot.isVacant()
+                && ServingPeriods.servesGuardedWrites(slot.engine().status());
     }
 
     private boolean hasAppliedGuardedWrites() {
@@ -211,7 +213,7 @@ final class HistoryKeeper {
         boolean isKnown = datedSinceMs > 0
                 && !writes.hasPendingWrite()
                 && !role.recentMutations().mayHaveAfter(slot.appliedDecree(), Change.Rows.class::isInstance);
-        return isKnown ? Math.max(datedSinceMs, slot.engine().lastWriteMs() + 1) : 0;
+        return isKnown ? Math.max(datedSinceMs, slot.engine().status().lastWriteMs() + 1) : 0;
     }
 
     /** The time since which the replica has had no write, judged from its local state alone; 0 if unknown. */
@@ -223,8 +225,8 @@ final class HistoryKeeper {
         // As when an app inherits the env with its name. A load's id is its start time.
         long loadId = slot.publishedLoadId();
         boolean isAsLoaded = slot.appliedDecree() == role.recentMutations().prepared()
-                && slot.engine().lastWriteMs() == 0
-                && slot.engine().generations().contains(new GenerationInfo(loadId, true, 0));
+                && slot.engine().status().lastWriteMs() == 0
+                && slot.engine().status().generations().contains(new GenerationInfo(loadId, true, 0));
         return isAsLoaded ? loadId : 0;
     }
 }

@@ -80,7 +80,7 @@ final class LoadDispatcher {
 
     /** Whether the committed publish can be applied now. */
     Applier.Readiness readiness(Publish publish) {
-        if (storage.slot().engine().publishedLoadId() >= publish.loadId()) {
+        if (storage.slot().engine().status().publishedLoadId() >= publish.loadId()) {
             return Applier.Readiness.APPLIED;
         }
         Role role = replica.role();

@@ -170,7 +170,7 @@ public final class Replica {
         return !roleDriver.isFenced()
                 && !roleDriver.isClosed()
                 && !storage.applier().isBehind()
-                && storage.slot().engine().appliedDecree() >= roleDriver.inheritedDecree();
+                && storage.slot().engine().status().appliedDecree() >= roleDriver.inheritedDecree();
     }
 
     /** True if a member's rows are undamaged, and lag only by recent mutations. A new primary need not serve yet. Thread-safe. */
@@ -290,7 +290,9 @@ public final class Replica {
 
     /** See {@link Format10Expiry#of}. */
     public @Nullable Format10Expiry format10Expiry(KeepWrites.History history) {
-        return storage.slot().isVacant() ? new Format10Expiry(history) : Format10Expiry.of(engine(), format(), history);
+        return storage.slot().isVacant()
+                ? new Format10Expiry(history)
+                : Format10Expiry.of(engine().status(), format(), history);
     }
 
     /** On a primary, the oldest as-of time that a load can have now; {@link Long#MAX_VALUE} if it is unknown. */

@@ -80,12 +80,12 @@ record ReplicaLoadTarget(
 
     @Override
     public EngineStaging engine() {
-        return storage.slot().engine();
+        return storage.slot().engine().staging();
     }
 
     @Override
     public boolean keepsGeneration(long id) {
-        EngineStatus engine = storage.slot().engine();
+        EngineStatus engine = storage.slot().engine().status();
         return !maintenance.isDropping(id)
                 && engine.servingOrder().wasServed(id)
                 && engine.generations().stream().anyMatch(each -> each.id() == id);
@@ -123,7 +123,7 @@ record ReplicaLoadTarget(
 
     @Override
     public boolean hasAppliedPin(long loadId) {
-        return storage.slot().engine().history().isPinnedFor(loadId);
+        return storage.slot().engine().status().history().isPinnedFor(loadId);
     }
 
     @Override

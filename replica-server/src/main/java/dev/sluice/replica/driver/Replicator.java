@@ -126,7 +126,7 @@ final class Replicator implements Effect.Handler {
     private void onInstalled(Engine installed) {
         lineage.onInstalled();
         prepares.refuse();
-        storage.onInstalled(installed);
+        storage.onInstalled(installed.status());
     }
 
     /** Called when the replica has become primary or secondary. */

@@ -126,12 +126,12 @@ public final class Reporter {
         report.setCheckpoint(maintenance.checkpoint().report());
         if ((status.role() == RoleName.PRIMARY || report.isSetCheckpoint())
                 && !slot.isVacant()
-                && ServingPeriods.servesGuardedWrites(slot.engine())) {
+                && ServingPeriods.servesGuardedWrites(slot.engine().status())) {
             report.setHasGuardedWrites(true);
         }
         if (writes.hold() != 0 && status.serving() && hasAppliedAllWrites()) {
             report.setWriteHold(writes.hold())
-                    .setLastWriteMs(slot.engine().lastWriteMs())
+                    .setLastWriteMs(slot.engine().status().lastWriteMs())
                     .setWallMs(writes.wallMs());
         }
         if (spent != null && isSpent(replica.role().configuration().ballot())) {

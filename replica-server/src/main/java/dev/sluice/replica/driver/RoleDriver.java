@@ -55,7 +55,7 @@ final class RoleDriver implements RoleHost {
         this.onMember = onMember;
         Limits limits = services.storage().settings().limits();
         this.recentMutations = new RecentMutations(
-                limits, opened.engine().appliedDecree(), opened.uncommitted(), loop.wallMs() * 1000);
+                limits, opened.engine().status().appliedDecree(), opened.uncommitted(), loop.wallMs() * 1000);
         recentMutations.recoverCommittedBallot(opened.appliedBallot());
         this.role = Role.initial(services.self(), recentMutations, limits);
         this.view = newView(false);

@@ -3,10 +3,11 @@ package dev.sluice.replica.engine;
 import dev.sluice.bulkload.table.TableMetadata;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /** The background work on an engine's stored files, which leaves its visible rows and its applied decree unchanged. */
-public interface EngineMaintenance extends EngineReader, EngineCompaction {
+public interface EngineMaintenance {
     /**
      * Removes the given rows if they have expired at {@code expiryNow} (seconds since 2016), and returns their number. The decree does not
      * change: expired rows are invisible, so replicas with and without them are equivalent. The owner calls this between mutations, so that
@@ -58,6 +59,15 @@ public interface EngineMaintenance extends EngineReader, EngineCompaction {
      * Throws {@link EngineException.Kind#DAMAGE} on a mismatch. A file that has become obsolete passes. Blocks.
      */
     void verify(Path file);
+
+    /**
+     * Drops a generation. Its snapshots stay readable, and its space is freed when the last one closes. Returns false if the generation is
+     * current or not kept.
+     */
+    boolean dropGeneration(long id);
+
+    /** The corruption that a background flush or compaction has run into, if any. Does not wait for the disk. */
+    Optional<EngineException> findBackgroundDamage();
 
     /** Whether {@link #buildEntityFilter} has work to do. Does not block. */
     default boolean isEntityFilterDue() {

@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /** Applies mutations to an engine. A single owner calls these methods, in decree order. */
-public interface EngineWriter extends EngineStatus {
+public interface EngineWriter {
     /**
      * Declares that all rows will be applied in key order until the engine is closed. Their files cannot overlap, so writes need not wait
      * for compactions.
@@ -15,7 +15,7 @@ public interface EngineWriter extends EngineStatus {
     void expectSortedRows();
 
     /**
-     * Applies rows atomically. {@code decree} must be {@link #appliedDecree} + 1. On a write stall it throws {@link
+     * Applies rows atomically. {@code decree} must be {@link EngineStatus#appliedDecree} + 1. On a write stall it throws {@link
      * EngineException.Kind#BUSY} instead of blocking, and the caller should retry soon.
      *
      * @param timeMs the mutation's timestamp, for the write history
@@ -36,7 +36,7 @@ public interface EngineWriter extends EngineStatus {
     /**
      * Applies a publish exactly once: the staged files are added to the rows ({@code merge}), or another generation becomes current and the
      * previous one is kept ({@code replace}, {@code rollback}). Replaying it with the same or an older load id only advances the decree,
-     * even after a crash. The staged files are not modified, and may be deleted once {@link #durableDecree} has reached the decree. The
+     * even after a crash. The staged files are not modified, and may be deleted once {@link EngineStatus#durableDecree} has reached the decree. The
      * caller must have fsynced the log through the decree.
      *
      * <p>If the write history is pinned for the load, the pinned writes override the result in the same atomic step.

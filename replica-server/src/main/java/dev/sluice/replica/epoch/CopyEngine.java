@@ -46,7 +46,7 @@ final class CopyEngine {
         }
         Engine opened = services.engines().open(path);
         engine = opened;
-        if (opened.epoch() == epoch) {
+        if (opened.status().epoch() == epoch) {
             return opened;
         }
         delete();
@@ -64,7 +64,7 @@ final class CopyEngine {
                 Math.max(0, files.usableBytes(parent) - Math.max(0, headroom().remainingBytes()));
         claim = services.disks().reservations(path).reserve(path, expectedBytes, keepFreeBytes);
         engine = services.engines().open(path);
-        engine.expectSortedRows();
+        engine.writer().expectSortedRows();
         files.syncDirectory(parent);
     }
 
@@ -73,15 +73,15 @@ final class CopyEngine {
             throw new IOException("the disk of " + path + " is nearly full");
         }
         Engine target = Objects.requireNonNull(engine);
-        write(target, () -> target.apply(target.appliedDecree() + 1, batch));
+        write(target, () -> target.writer().apply(target.status().appliedDecree() + 1, batch));
         Objects.requireNonNull(claim).written(bytes);
     }
 
     /** Makes the copy durable, and returns its engine. */
     Engine finish() throws IOException {
         Engine target = Objects.requireNonNull(engine);
-        write(target, () -> target.mark(target.appliedDecree() + 1, epoch));
-        if (target.flush() != target.appliedDecree()) {
+        write(target, () -> target.writer().mark(target.status().appliedDecree() + 1, epoch));
+        if (target.maintenance().flush() != target.status().appliedDecree()) {
             throw new IOException(path + " was not flushed completely");
         }
         releaseClaim();
@@ -141,7 +141,7 @@ final class CopyEngine {
             if (e.kind() != EngineException.Kind.BUSY) {
                 throw e;
             }
-            target.flush();
+            target.maintenance().flush();
             mutation.run();
         }
     }

@@ -9,7 +9,6 @@ import dev.sluice.common.time.Backoff;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineException;
-import dev.sluice.replica.engine.EngineMaintenance;
 import dev.sluice.replica.engine.EngineSize;
 import dev.sluice.replica.engine.ReadableRows;
 import dev.sluice.replica.engine.StoredFile;
@@ -78,7 +77,7 @@ final class EpochCopy {
 
     private final Deque<StoredFile> unverified = new ArrayDeque<>();
     private Phase phase = Phase.OPENING;
-    private volatile @Nullable EngineMaintenance stored;
+    private volatile @Nullable CorruptionReportingEngine stored;
     /** The first key that the copy lacks; null before its engine is created. */
     private byte @Nullable [] nextKey;
 
@@ -294,7 +293,9 @@ final class EpochCopy {
                 () -> {
                     if (isFirst) {
                         // The replica's present size is the best estimate of its size at the epoch.
-                        EngineSize size = current == null ? EngineSize.UNKNOWN : current.size();
+                        EngineSize size = current == null
+                                ? EngineSize.UNKNOWN
+                                : current.reader().size();
                         disk.create(size.tableBytes() + size.memtableBytes());
                     }
                     if (batch.isEmpty()) {
@@ -332,8 +333,8 @@ final class EpochCopy {
         }
     }
 
-    private EngineMaintenance watch(Engine engine) {
-        EngineMaintenance[] watched = new EngineMaintenance[1];
+    private CorruptionReportingEngine watch(Engine engine) {
+        CorruptionReportingEngine[] watched = new CorruptionReportingEngine[1];
         watched[0] = new CorruptionReportingEngine(
                 engine,
                 failure -> loop.execute(() -> {
@@ -346,7 +347,7 @@ final class EpochCopy {
     }
 
     private void verifyNextFile() {
-        EngineMaintenance engine = Objects.requireNonNull(stored);
+        CorruptionReportingEngine engine = Objects.requireNonNull(stored);
         StoredFile file = unverified.pollFirst();
         if (file == null && !needsVerification) {
             return;

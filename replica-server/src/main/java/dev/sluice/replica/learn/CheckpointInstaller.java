@@ -42,7 +42,7 @@ public final class CheckpointInstaller {
                             storage.directory().commitNextEngine();
                             storage.directory().replaceEngine();
                         },
-                        Engine::appliedDecree,
+                        engine -> engine.status().appliedDecree(),
                         (opened, decree) -> installed(learnId, opened, decree),
                         why -> {
                             inProgress = false;

@@ -257,7 +257,7 @@ public final class LearnResponder {
             return;
         }
 
-        long applied = storage.slot().engine().appliedDecree();
+        long applied = storage.slot().engine().status().appliedDecree();
         long known = Math.min(catchUp.lastCommitted(), recentMutations.committed());
         if (applied < known) {
             // The engine lags, e.g. on a full disk. The checkpoint would discard data that only the learner may have

@@ -296,6 +296,7 @@ final class ReadHandlers {
             Replica replica, PreviewLoadRequest request, ReplyMemoryReserver memory) {
         PreviewLoadResponse reply = new PreviewLoadResponse();
         replica.engine()
+                .staging()
                 .previewKeptWrites(request.getLoadId(), request.getFromKey().bytes())
                 .ifPresent(page -> {
                     for (RowChange change : page.changes()) {

@@ -2,6 +2,7 @@ package dev.sluice.replica.storage;
 
 import dev.sluice.common.time.Backoff;
 import dev.sluice.common.time.EventLoop;
+import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.EngineWriter;
 import dev.sluice.replica.mutation.Change.EpochMark;
@@ -38,7 +39,7 @@ public final class Applier {
     private final Listener listener;
     private final DiskListener disk;
     private final Deque<Item> queue = new ArrayDeque<>();
-    private EngineWriter engine;
+    private Engine engine;
     private boolean publishing;
     private boolean stopped;
     /** Paused after a disk error, until resumed. */
@@ -54,13 +55,7 @@ public final class Applier {
     /** Size of the queued mutations; written only on the loop. */
     private volatile long queuedBytes;
 
-    Applier(
-            EventLoop loop,
-            Executor publishes,
-            Executor urgent,
-            EngineWriter engine,
-            Listener listener,
-            DiskListener disk) {
+    Applier(EventLoop loop, Executor publishes, Executor urgent, Engine engine, Listener listener, DiskListener disk) {
         this.loop = loop;
         this.publishes = publishes;
         this.urgent = urgent;
@@ -179,7 +174,7 @@ public final class Applier {
     }
 
     /** Resumes on a reopened engine, first applying the mutations that it lacks. */
-    void resumeWith(EngineWriter another, List<Mutation> lacking) {
+    void resumeWith(Engine another, List<Mutation> lacking) {
         engine = another;
         for (int i = lacking.size() - 1; i >= 0; i--) {
             Item item = new Item(lacking.get(i), () -> {});
@@ -207,7 +202,7 @@ public final class Applier {
     }
 
     /** Restarts on another engine with an empty queue. */
-    public void restartWith(EngineWriter another) {
+    public void restartWith(Engine another) {
         engine = another;
         queue.clear();
         queuedBytes = 0;
@@ -226,11 +221,11 @@ public final class Applier {
             return false;
         }
         try {
-            long epochBefore = engine.epoch();
-            applyTo(engine, mutation);
+            long epochBefore = engine.status().epoch();
+            applyTo(engine.writer(), mutation);
             wasApplied();
-            if (engine.epoch() > epochBefore) {
-                listener.onMarked(engine.epoch(), mutation.decree());
+            if (engine.status().epoch() > epochBefore) {
+                listener.onMarked(engine.status().epoch(), mutation.decree());
             }
             return true;
         } catch (RuntimeException e) {
@@ -305,18 +300,19 @@ public final class Applier {
             return;
         }
         List<Path> staged = readiness == Readiness.APPLIED ? List.of() : listener.stagedFiles(publish);
-        EngineWriter target = engine;
-        long epochBefore = target.epoch();
+        Engine target = engine;
+        long epochBefore = target.status().epoch();
         publishing = true;
         publishes.execute(() -> {
             RuntimeException failure = null;
             try {
-                target.publish(decree, timeMs, publish, staged);
+                target.writer().publish(decree, timeMs, publish, staged);
             } catch (RuntimeException e) {
                 failure = e;
             }
             RuntimeException result = failure;
-            loop.execute(() -> published(decree, publish, result, target.epoch() > epochBefore, then));
+            loop.execute(
+                    () -> published(decree, publish, result, target.status().epoch() > epochBefore, then));
         });
     }
 

@@ -1,9 +1,12 @@
 package dev.sluice.replica.storage;
 
 import dev.sluice.bulkload.checkpoint.IngestedLayers;
+import dev.sluice.replica.engine.Engine;
+import dev.sluice.replica.engine.EngineCompaction;
 import dev.sluice.replica.engine.EngineDigest;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.EngineMaintenance;
+import dev.sluice.replica.engine.EngineReader;
 import dev.sluice.replica.engine.EngineSize;
 import dev.sluice.replica.engine.EngineSnapshot;
 import dev.sluice.replica.engine.EntityFilter;
@@ -18,13 +21,17 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Reports the corruption and disk errors that reads and background work find in an engine. */
-public final class CorruptionReportingEngine implements EngineMaintenance {
-    private final EngineMaintenance engine;
+public final class CorruptionReportingEngine implements EngineReader, EngineMaintenance, EngineCompaction {
+    private final EngineReader reader;
+    private final EngineMaintenance maintenance;
+    private final EngineCompaction compaction;
     private final Consumer<EngineException> onDamage;
 
     /** Wraps an engine. {@code onDamage} is called on the reading thread, which also gets the exception. */
-    public CorruptionReportingEngine(EngineMaintenance engine, Consumer<EngineException> onDamage) {
-        this.engine = engine;
+    public CorruptionReportingEngine(Engine engine, Consumer<EngineException> onDamage) {
+        this.reader = engine.reader();
+        this.maintenance = engine.maintenance();
+        this.compaction = engine.compaction();
         this.onDamage = onDamage;
     }
 
@@ -53,132 +60,142 @@ public final class CorruptionReportingEngine implements EngineMaintenance {
 
     @Override
     public byte @Nullable [] get(byte[] key) {
-        return this.<byte @Nullable []>watch(() -> engine.get(key));
+        return this.<byte @Nullable []>watch(() -> reader.get(key));
     }
 
     @Override
     public byte @Nullable [] getFromMemory(byte[] key) {
-        return this.<byte @Nullable []>watch(() -> engine.getFromMemory(key));
+        return this.<byte @Nullable []>watch(() -> reader.getFromMemory(key));
     }
 
     @Override
     public EngineSnapshot snapshot() {
-        return new WatchedSnapshot(watch(engine::snapshot));
+        return new WatchedSnapshot(watch(reader::snapshot));
     }
 
     @Override
     public long estimatedRows() {
-        return watch(engine::estimatedRows);
+        return watch(reader::estimatedRows);
     }
 
     @Override
     public EngineSize size() {
-        return watch(engine::size);
+        return watch(reader::size);
     }
 
     @Override
     public long checkpoint(Path directory) {
-        return watchWriting(() -> engine.checkpoint(directory));
+        return watchWriting(() -> maintenance.checkpoint(directory));
     }
 
     @Override
     public List<StoredFile> storedFiles() {
-        return engine.storedFiles();
+        return maintenance.storedFiles();
     }
 
     @Override
     public void verify(Path file) {
         watchWriting(() -> {
-            engine.verify(file);
+            maintenance.verify(file);
             return true;
         });
     }
 
     @Override
     public EngineDigest historyDigest() {
-        return watch(engine::historyDigest);
+        return watch(reader::historyDigest);
     }
 
     @Override
     public int removeExpired(List<byte[]> keys, int expiryNow) {
-        return watchWriting(() -> engine.removeExpired(keys, expiryNow));
+        return watchWriting(() -> maintenance.removeExpired(keys, expiryNow));
     }
 
     @Override
     public long firstKnownExpiry() {
-        return engine.firstKnownExpiry();
+        return maintenance.firstKnownExpiry();
     }
 
     @Override
     public long firstExpiry() {
-        return engine.firstExpiry();
+        return maintenance.firstExpiry();
     }
 
     @Override
     public void beginExpiryScan() {
-        engine.beginExpiryScan();
+        maintenance.beginExpiryScan();
     }
 
     @Override
     public boolean endExpiryScan(long firstSeen) {
-        return watchWriting(() -> engine.endExpiryScan(firstSeen));
+        return watchWriting(() -> maintenance.endExpiryScan(firstSeen));
     }
 
     @Override
     public void prefetchRemoval(List<byte[]> keys) {
         watch(() -> {
-            engine.prefetchRemoval(keys);
+            maintenance.prefetchRemoval(keys);
             return true;
         });
     }
 
     @Override
     public long flush() {
-        return watchWriting(engine::flush);
+        return watchWriting(maintenance::flush);
     }
 
     @Override
     public void compact(int targetLevel, boolean rewritesLast) {
         watchWriting(() -> {
-            engine.compact(targetLevel, rewritesLast);
+            compaction.compact(targetLevel, rewritesLast);
             return true;
         });
     }
 
     @Override
     public Optional<String> findWaste() {
-        return watch(engine::findWaste);
+        return watch(compaction::findWaste);
     }
 
     @Override
     public long compactionBytes(boolean rewritesLast) {
-        return engine.compactionBytes(rewritesLast);
+        return compaction.compactionBytes(rewritesLast);
     }
 
     @Override
     public void recordCompaction(CompactionMark mark) {
-        engine.recordCompaction(mark);
+        compaction.recordCompaction(mark);
+    }
+
+    @Override
+    public boolean dropGeneration(long id) {
+        return maintenance.dropGeneration(id);
+    }
+
+    @Override
+    public Optional<EngineException> findBackgroundDamage() {
+        return maintenance.findBackgroundDamage();
     }
 
     @Override
     public EntityFilter entityFilter() {
-        return engine.entityFilter();
+        return reader.entityFilter();
     }
 
     @Override
     public boolean isEntityFilterDue() {
-        return engine.isEntityFilterDue();
+        return maintenance.isEntityFilterDue();
     }
 
     /** A replica can serve without a filter, so a failure is not reported. */
     @Override
     public boolean buildEntityFilter(BooleanSupplier isTimeUp) {
-        return engine.buildEntityFilter(isTimeUp);
+        return maintenance.buildEntityFilter(isTimeUp);
     }
 
     @Override
     public CompactionMark lastCompaction() {
-        return engine.lastCompaction();
+        return compaction.lastCompaction();
     }
 
     private final class WatchedSnapshot implements EngineSnapshot {

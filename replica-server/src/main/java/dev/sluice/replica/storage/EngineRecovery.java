@@ -93,7 +93,7 @@ final class EngineRecovery {
                         "{}: the disk has recovered, but the engine still rejects writes; reopening the engine",
                         storage.gpid());
                 storage.applier().pause();
-                reopen(storage.slot().engine().appliedDecree());
+                reopen(storage.slot().engine().status().appliedDecree());
                 onReadable.accept(false);
             }
         }

@@ -3,14 +3,13 @@ package dev.sluice.replica.storage;
 import dev.sluice.common.time.Clock;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineException;
-import dev.sluice.replica.engine.EngineMaintenance;
 import java.util.function.BiConsumer;
 
 /** Holds a replica's engine, which a checkpoint may replace, and its epoch snapshots. Modified only on the replica's event loop. */
 public final class EngineSlot {
     private final BiConsumer<Engine, EngineException> onDamage;
     private volatile Engine engine;
-    private volatile EngineMaintenance watched;
+    private volatile CorruptionReportingEngine watched;
     private final EpochSnapshots epochs;
     private boolean vacant;
 
@@ -28,7 +27,7 @@ public final class EngineSlot {
     }
 
     /** The engine for reads and background work, wrapped so that the corruption they find is reported. */
-    public EngineMaintenance watched() {
+    public CorruptionReportingEngine watched() {
         return watched;
     }
 
@@ -55,18 +54,18 @@ public final class EngineSlot {
 
     /** The last ended epoch; 0 for none. */
     public long epoch() {
-        return vacant ? 0 : engine.epoch();
+        return vacant ? 0 : engine.status().epoch();
     }
 
     public long publishedLoadId() {
-        return vacant ? 0 : engine.publishedLoadId();
+        return vacant ? 0 : engine.status().publishedLoadId();
     }
 
     public long appliedDecree() {
-        return vacant ? 0 : engine.appliedDecree();
+        return vacant ? 0 : engine.status().appliedDecree();
     }
 
     public long durableDecree() {
-        return vacant ? 0 : engine.knownDurableDecree();
+        return vacant ? 0 : engine.status().knownDurableDecree();
     }
 }

@@ -153,7 +153,7 @@ public final class Flusher {
         if (!isTrimmedAtStart) {
             // The last run may have ended before any flush of its own, and this one may never need a flush.
             isTrimmedAtStart = true;
-            trimLog(engine.knownDurableDecree());
+            trimLog(engine.status().knownDurableDecree());
         }
         if (!steps.isEmpty() && loop.nowMs() >= nextCheckMs) {
             accountForEngineFlushes(engine);
@@ -174,7 +174,7 @@ public final class Flusher {
     /** Accounts for the engine's own flushes. Only our flushes truncate the log, so the next one stays due. */
     private void accountForEngineFlushes(Engine engine) {
         nextCheckMs = Long.MAX_VALUE;
-        OffLoop.call(maintenance, loop, engine::durableDecree, (flushed, failure) -> {
+        OffLoop.call(maintenance, loop, engine.status()::durableDecree, (flushed, failure) -> {
             nextCheckMs = loop.nowMs() + CHECK_INTERVAL_MS;
             if (flushed == null) {
                 LOG.debug("{}: cannot read the durable decree; the next flush reports a lasting error", gpid, failure);
@@ -197,7 +197,7 @@ public final class Flusher {
         maintenance.execute(() -> {
             long reached = -1;
             try {
-                reached = stopped ? -1 : engine.flush();
+                reached = stopped ? -1 : engine.maintenance().flush();
             } catch (RuntimeException e) {
                 LOG.warn("{}: flush failed and will be retried", gpid, e);
                 if (e instanceof EngineException broken && broken.kind() != EngineException.Kind.OTHER) {

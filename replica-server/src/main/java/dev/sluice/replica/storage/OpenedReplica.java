@@ -51,7 +51,7 @@ public record OpenedReplica(
             throw e;
         }
         try {
-            long found = engine.appliedDecree();
+            long found = engine.status().appliedDecree();
             if (log.lastDecree() < found) {
                 LOG.info(
                         "{}: the log (decrees {} to {}) ends before the engine's decree {}; restarting the log at that decree",
@@ -77,13 +77,13 @@ public record OpenedReplica(
                     "{}: opened at decree {}, replayed to decree {}, {} uncommitted mutations follow",
                     gpid,
                     found,
-                    engine.appliedDecree(),
+                    engine.status().appliedDecree(),
                     uncommitted.size());
             return new OpenedReplica(
                     engine,
                     log,
                     uncommitted,
-                    readBallot(gpid, log, engine.appliedDecree()),
+                    readBallot(gpid, log, engine.status().appliedDecree()),
                     replayedBytes.get(),
                     CommitHint.ofLostMutation(found).equals(hint) ? found : -1);
         } catch (RuntimeException | IOException e) {
@@ -132,7 +132,7 @@ public record OpenedReplica(
      */
     static List<Mutation> replay(Engine engine, MutationLog log, long committed, Consumer<Mutation> onReplayed) {
         List<Mutation> behind = new ArrayList<>();
-        long next = engine.appliedDecree() + 1;
+        long next = engine.status().appliedDecree() + 1;
         if (next < log.firstDecree()) {
             // The log is trimmed only after a flush. A MANIFEST truncated at a record boundary opens without an error.
             throw new EngineException(
@@ -158,23 +158,24 @@ public record OpenedReplica(
     }
 
     private static boolean canReplay(Engine engine, Mutation mutation) {
-        return !(mutation.change() instanceof Publish publish) || engine.publishedLoadId() >= publish.loadId();
+        return !(mutation.change() instanceof Publish publish)
+                || engine.status().publishedLoadId() >= publish.loadId();
     }
 
     private static void apply(Engine engine, Mutation mutation) {
         if (mutation.change() instanceof Publish publish) {
-            engine.publish(mutation.decree(), publish, List.of());
+            engine.writer().publish(mutation.decree(), publish, List.of());
             return;
         }
         while (true) {
             try {
-                Applier.applyTo(engine, mutation);
+                Applier.applyTo(engine.writer(), mutation);
                 return;
             } catch (EngineException e) {
                 if (e.kind() != EngineException.Kind.BUSY) {
                     throw e;
                 }
-                engine.flush(); // there is no other writer, so a flush ends the stall
+                engine.maintenance().flush(); // there is no other writer, so a flush ends the stall
             }
         }
     }

@@ -216,7 +216,7 @@ public final class ReplicaStorage implements Applier.DiskListener {
     public void flushBeforeClose() {
         try {
             if (replica.role().name() != RoleName.ERROR && !slot.isVacant()) {
-                slot.engine().flush();
+                slot.engine().maintenance().flush();
             }
         } catch (RuntimeException e) {
             LOG.warn("{}: the final flush failed; the unflushed writes are still in the mutation log", gpid, e);

@@ -6,10 +6,12 @@ import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.EngineMaintenance;
+import dev.sluice.replica.engine.EngineReader;
 import dev.sluice.replica.engine.EngineSnapshot;
 import dev.sluice.replica.node.AgreedClock;
 import dev.sluice.replica.replication.RoleName;
 import dev.sluice.replica.storage.Applier;
+import dev.sluice.replica.storage.CorruptionReportingEngine;
 import dev.sluice.replica.storage.EngineSlot;
 import dev.sluice.replica.storage.ReplicaSettings;
 import java.util.ArrayList;
@@ -125,7 +127,7 @@ final class ExpiredRowCleaner {
             return;
         }
         working = true;
-        EngineMaintenance engine = slot.watched();
+        CorruptionReportingEngine engine = slot.watched();
         byte @Nullable [] from = position;
         long startedAtMs = loop.nowMs();
         int rowsMax = Math.min(from == null ? ROWS_OF_FIRST_STEP : ROWS_PER_STEP_MAX, settings.rowsPerSecondMax());
@@ -156,7 +158,7 @@ final class ExpiredRowCleaner {
                 : OptionalInt.of(StoredValue.expiryNow(agreedMs.getAsLong() - settings.keepSeconds() * 1000L));
     }
 
-    static Found find(EngineMaintenance engine, byte[] from, int rowsMax, int expiryNow, boolean keepsKeys) {
+    static Found find(EngineReader engine, byte[] from, int rowsMax, int expiryNow, boolean keepsKeys) {
         List<byte[]> expired = new ArrayList<>();
         int rows = 0;
         long bytes = 0;

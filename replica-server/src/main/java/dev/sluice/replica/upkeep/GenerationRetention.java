@@ -72,8 +72,8 @@ final class GenerationRetention {
             work(() -> {});
             return;
         }
-        ServingOrder order = engine.servingOrder();
-        List<Long> others = order.oldestFirst(engine.generations().stream()
+        ServingOrder order = engine.status().servingOrder();
+        List<Long> others = order.oldestFirst(engine.status().generations().stream()
                 .filter(each -> !each.isCurrent())
                 .map(GenerationInfo::id)
                 .toList());
@@ -117,7 +117,7 @@ final class GenerationRetention {
     private void drop(Engine engine, List<Long> oldestFirst) {
         for (long id : oldestFirst) {
             try {
-                if (engine.dropGeneration(id)) {
+                if (engine.maintenance().dropGeneration(id)) {
                     LOG.info("{}: dropped generation {}, which exceeded the retention count or time", gpid, id);
                 }
             } catch (EngineException e) {

@@ -127,6 +127,7 @@ public final class ReplicaMaintenance {
         if (!slot.isVacant() && loop.nowMs() >= damageCheckAtMs) {
             damageCheckAtMs = loop.nowMs() + DAMAGE_CHECK_MS;
             slot.engine()
+                    .maintenance()
                     .findBackgroundDamage()
                     .ifPresent(damage -> storage.health().onDamage(slot, slot.engine(), damage));
         }

@@ -173,7 +173,7 @@ public final class Scrub {
                     files,
                     storage.slot().watched(),
                     storage.log(),
-                    storage.slot().engine().appliedDecree(),
+                    storage.slot().engine().status().appliedDecree(),
                     startsOver ? 0 : progress.verifiedFile());
             startsOver = false;
             isDamageRecorded = false;

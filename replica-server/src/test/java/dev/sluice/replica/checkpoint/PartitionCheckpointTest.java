@@ -66,7 +66,7 @@ final class PartitionCheckpointTest {
                     waiting::add,
                     new Sinks()),
             clock,
-            engine::appliedDecree,
+            engine.status()::appliedDecree,
             () -> {});
 
     @BeforeEach
@@ -144,13 +144,14 @@ final class PartitionCheckpointTest {
     }
 
     private void put(String key, int expiry) {
-        engine.apply(
-                engine.appliedDecree() + 1,
-                List.of(new RowChange(key.getBytes(UTF_8), StoredValue.of(expiry, 0, new byte[0]))));
+        engine.writer()
+                .apply(
+                        engine.status().appliedDecree() + 1,
+                        List.of(new RowChange(key.getBytes(UTF_8), StoredValue.of(expiry, 0, new byte[0]))));
     }
 
     private void tick() {
-        save.onTick(engine, engine.appliedDecree(), prepared);
+        save.onTick(engine.reader(), engine.status().appliedDecree(), prepared);
         while (!waiting.isEmpty()) {
             waiting.remove().run();
         }
@@ -175,10 +176,12 @@ final class PartitionCheckpointTest {
     void timetagsThatARestoreWouldRefuseAreCleared() {
         long now = StoredValue.timetagOf(time.wallMs() * 1000);
         for (long timetag : new long[] {now, now + now / 10, StoredValue.timetagOf(1)}) {
-            long decree = engine.appliedDecree() + 1;
-            engine.apply(
-                    decree,
-                    List.of(new RowChange(new byte[] {(byte) decree}, StoredValue.of(0, timetag, new byte[0]))));
+            long decree = engine.status().appliedDecree() + 1;
+            engine.writer()
+                    .apply(
+                            decree,
+                            List.of(new RowChange(
+                                    new byte[] {(byte) decree}, StoredValue.of(0, timetag, new byte[0]))));
         }
 
         save.onOrder(order(7, 1), 0);
@@ -318,7 +321,7 @@ final class PartitionCheckpointTest {
     void aCanceledCheckpointIsNotKept() {
         put("a", 0);
         save.onOrder(order(7, 1), 0);
-        save.onTick(engine, engine.appliedDecree(), prepared);
+        save.onTick(engine.reader(), engine.status().appliedDecree(), prepared);
         save.onOrder(null, 0);
         while (!waiting.isEmpty()) {
             waiting.remove().run();
@@ -331,7 +334,7 @@ final class PartitionCheckpointTest {
     void aPauseKeepsFinishedUploadsAndRestartsUnfinishedOnes() {
         put("a", 0);
         save.onOrder(order(7, 1), 0);
-        save.onTick(engine, engine.appliedDecree(), prepared);
+        save.onTick(engine.reader(), engine.status().appliedDecree(), prepared);
         save.onOrder(order(7, 1).setPaused(true), 0);
         tick();
         assertThat(save.report()).isNull();
@@ -349,9 +352,9 @@ final class PartitionCheckpointTest {
     void restartsOnAReplacedEngine() {
         put("a", 0);
         save.onOrder(order(7, 1), 0);
-        save.onTick(engine, engine.appliedDecree(), prepared);
+        save.onTick(engine.reader(), engine.status().appliedDecree(), prepared);
         Engine next = engines.open(Path.of("/next"));
-        save.onTick(next, next.appliedDecree(), prepared);
+        save.onTick(next.reader(), next.status().appliedDecree(), prepared);
         while (!waiting.isEmpty()) {
             waiting.remove().run();
         }

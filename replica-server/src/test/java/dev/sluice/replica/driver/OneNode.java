@@ -21,6 +21,7 @@ import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.EngineFactory;
 import dev.sluice.replica.engine.testing.InMemoryEngineFactory;
+import dev.sluice.replica.engine.testing.InterceptedEngine;
 import dev.sluice.replica.learn.CheckpointDownloader;
 import dev.sluice.replica.learn.LearnServices;
 import dev.sluice.replica.lifecycle.Replicas;
@@ -44,8 +45,6 @@ import dev.sluice.wire.internal.PartitionDirective;
 import dev.sluice.wire.internal.PrepareReply;
 import dev.sluice.wire.internal.ReplicaReport;
 import java.io.IOException;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -346,45 +345,39 @@ public final class OneNode implements Replicas.Listener {
         public Engine open(Path directory, boolean allowsBehind) {
             Engine engine = engines.open(directory, allowsBehind);
             boolean[] broken = {false};
-            return (Engine) Proxy.newProxyInstance(
-                    Engine.class.getClassLoader(), new Class<?>[] {Engine.class}, (proxy, method, arguments) -> {
-                        if (readsFind != null && READS.contains(method.getName())) {
-                            throw new EngineException(readsFind, directory + ": block 7 is damaged", null);
-                        }
-                        if (compactionsFail != null && method.getName().equals("compact")) {
-                            throw new EngineException(compactionsFail, directory + ": no compaction", null);
-                        }
-                        if (method.getName().equals("firstExpiry")) {
-                            return firstExpiry;
-                        }
-                        if (method.getName().equals("firstKnownExpiry")) {
-                            return firstKnownExpiry;
-                        }
-                        if (method.getName().equals("findWaste")) {
-                            return Optional.ofNullable(waste);
-                        }
-                        if (method.getName().equals("compact")) {
-                            waste = null;
-                        }
-                        if (method.getName().startsWith("get")) {
-                            onRead.run();
-                        }
-                        if (method.getName().equals("apply") && busy != null && directory.startsWith(busy)) {
-                            throw new EngineException(EngineException.Kind.BUSY, directory + ": stalled", null);
-                        }
-                        if (WRITES.contains(method.getName())) {
-                            broken[0] = enginesBreak || (broken[0] && !enginesRecover);
-                            if (broken[0]) {
-                                throw new EngineException(
-                                        EngineException.Kind.DISK, directory + ": Input/output error", null);
-                            }
-                        }
-                        try {
-                            return method.invoke(engine, arguments);
-                        } catch (InvocationTargetException e) {
-                            throw e.getCause();
-                        }
-                    });
+            return InterceptedEngine.of(engine, (role, method, arguments) -> {
+                if (readsFind != null && READS.contains(method.getName())) {
+                    throw new EngineException(readsFind, directory + ": block 7 is damaged", null);
+                }
+                if (compactionsFail != null && method.getName().equals("compact")) {
+                    throw new EngineException(compactionsFail, directory + ": no compaction", null);
+                }
+                if (method.getName().equals("firstExpiry")) {
+                    return firstExpiry;
+                }
+                if (method.getName().equals("firstKnownExpiry")) {
+                    return firstKnownExpiry;
+                }
+                if (method.getName().equals("findWaste")) {
+                    return Optional.ofNullable(waste);
+                }
+                if (method.getName().equals("compact")) {
+                    waste = null;
+                }
+                if (method.getName().startsWith("get")) {
+                    onRead.run();
+                }
+                if (method.getName().equals("apply") && busy != null && directory.startsWith(busy)) {
+                    throw new EngineException(EngineException.Kind.BUSY, directory + ": stalled", null);
+                }
+                if (WRITES.contains(method.getName())) {
+                    broken[0] = enginesBreak || (broken[0] && !enginesRecover);
+                    if (broken[0]) {
+                        throw new EngineException(EngineException.Kind.DISK, directory + ": Input/output error", null);
+                    }
+                }
+                return method.invoke(role, arguments);
+            });
         }
 
         @Override

@@ -59,16 +59,16 @@ final class BehindFilterTest {
         try (Engine engine = open()) {
             for (int day = 1; day <= Effort.count(3, 10); day++) {
                 write(engine, KEYS / 8);
-                engine.compact(EngineCompaction.ANY_LEVEL, true);
+                engine.compaction().compact(EngineCompaction.ANY_LEVEL, true);
                 write(engine, KEYS / 16);
-                engine.flush();
+                engine.maintenance().flush();
                 write(engine, KEYS / 32);
 
                 Map<Integer, byte[]> loaded = new HashMap<>();
                 List<Path> files = stage(day, loaded);
-                engine.preparePublish(behind(day), files);
+                engine.staging().preparePublish(behind(day), files);
                 write(engine, writesAfterThePreparation);
-                engine.publish(engine.appliedDecree() + 1, behind(day), files);
+                engine.writer().publish(engine.status().appliedDecree() + 1, behind(day), files);
 
                 loaded.forEach((key, value) -> {
                     byte[] existing = model.get(key);
@@ -77,7 +77,7 @@ final class BehindFilterTest {
                     }
                 });
                 for (int key = 0; key < KEYS; key++) {
-                    assertThat(engine.get(key(key))).as("key %d", key).isEqualTo(model.get(key));
+                    assertThat(engine.reader().get(key(key))).as("key %d", key).isEqualTo(model.get(key));
                 }
                 assertThat(directory.resolve("engine/ingest")).isEmptyDirectory();
             }
@@ -87,9 +87,9 @@ final class BehindFilterTest {
     @Test
     void aFileWhoseRowsAllWinIsLinkedAndNotCopied() throws IOException {
         try (Engine engine = open()) {
-            engine.apply(1, List.of(EngineContract.put("b", "existing")));
+            engine.writer().apply(1, List.of(EngineContract.put("b", "existing")));
             Path file = Ssts.write(directory.resolve("1.sst"), EngineContract.changes(Map.of("a", "1", "c", "1")));
-            engine.publish(2, behind(1), List.of(file));
+            engine.writer().publish(2, behind(1), List.of(file));
             try (Stream<Path> tables = Files.list(directory.resolve("engine"))) {
                 assertThat(IngestLinks.anyIsLive(List.of(file), tables.toList()))
                         .isTrue();
@@ -109,8 +109,8 @@ final class BehindFilterTest {
             writer.finish();
         }
         try (Engine engine = open()) {
-            engine.apply(1, List.of(EngineContract.put("b", "existing")));
-            engine.publish(2, behind(1), List.of(file));
+            engine.writer().apply(1, List.of(EngineContract.put("b", "existing")));
+            engine.writer().publish(2, behind(1), List.of(file));
             assertThat(EngineContract.rows(engine)).isEqualTo(Map.of("a", "loaded", "b", "existing"));
         }
     }
@@ -120,10 +120,10 @@ final class BehindFilterTest {
     void aManualCompactionRewritesTheFilesOfAReplace() throws IOException {
         Path file = Ssts.write(directory.resolve("1.sst"), EngineContract.changes(Map.of("a", "1", "c", "1")));
         try (Engine engine = open()) {
-            engine.publish(1, EngineContract.replacement(1), List.of(file));
+            engine.writer().publish(1, EngineContract.replacement(1), List.of(file));
             assertThat(holds(engine, file)).isTrue();
 
-            engine.compact(EngineCompaction.ANY_LEVEL, true);
+            engine.compaction().compact(EngineCompaction.ANY_LEVEL, true);
 
             assertThat(holds(engine, file)).isFalse();
             assertThat(EngineContract.rows(engine)).isEqualTo(Map.of("a", "1", "c", "1"));
@@ -133,7 +133,9 @@ final class BehindFilterTest {
     private static boolean holds(Engine engine, Path staged) throws IOException {
         return IngestLinks.anyIsLive(
                 List.of(staged),
-                engine.storedFiles().stream().map(StoredFile::path).toList());
+                engine.maintenance().storedFiles().stream()
+                        .map(StoredFile::path)
+                        .toList());
     }
 
     private Engine open() {
@@ -153,7 +155,7 @@ final class BehindFilterTest {
             model.put(key, value);
             rows.add(new RowChange(key(key), value));
         }
-        engine.apply(engine.appliedDecree() + 1, rows);
+        engine.writer().apply(engine.status().appliedDecree() + 1, rows);
     }
 
     /** A third of the keys, in four files. */

@@ -174,11 +174,12 @@ final class CopiedFilesTest {
             for (int entities : List.of(4_000, 12_000)) {
                 List<byte[]> keys = prices(entities);
                 keys.forEach(key -> model.put(key, FIXED_PRICE));
-                engine.apply(
-                        ++decree,
-                        keys.stream()
-                                .map(key -> new RowChange(key, FIXED_PRICE))
-                                .toList());
+                engine.writer()
+                        .apply(
+                                ++decree,
+                                keys.stream()
+                                        .map(key -> new RowChange(key, FIXED_PRICE))
+                                        .toList());
                 Manifest saved = upload(engine, false);
 
                 assertThat(saved.totalBytes()).isLessThan(build("plain", false).totalBytes() * 135 / 100);
@@ -193,7 +194,7 @@ final class CopiedFilesTest {
     void aCorruptSequenceNumberIsFoundAndNotCopied() throws Exception {
         try (Engine engine = loadedEngine();
                 Engine restored = factory.open(directory.resolve("restored"), false)) {
-            Path file = engine.storedFiles().stream()
+            Path file = engine.maintenance().storedFiles().stream()
                     .map(stored -> stored.path())
                     .max(Comparator.comparingLong(path -> path.toFile().length()))
                     .orElseThrow();
@@ -206,7 +207,7 @@ final class CopiedFilesTest {
             decree = 0;
             load(restored, "copy", saved, LoadMode.REPLACE);
 
-            assertThatThrownBy(() -> engine.verify(file)).hasMessageContaining("fails verification");
+            assertThatThrownBy(() -> engine.maintenance().verify(file)).hasMessageContaining("fails verification");
         }
     }
 
@@ -222,8 +223,8 @@ final class CopiedFilesTest {
             }
             assertThat(disk.reservedBytes()).isZero();
 
-            engine.flush();
-            engine.compact(EngineCompaction.ANY_LEVEL, false);
+            engine.maintenance().flush();
+            engine.compaction().compact(EngineCompaction.ANY_LEVEL, false);
             disk.restore(directory.resolve("load"), 1L << 40);
             Manifest full = upload(engine, false);
             assertThat(full.layers()).hasSize(1);
@@ -249,7 +250,7 @@ final class CopiedFilesTest {
     void theSearchForADeleteGivesUpAmongManyNewerKeys() throws Exception {
         try (Engine engine = loadedEngine()) {
             write(engine, key(299, 0), null);
-            try (EngineSnapshot snapshot = engine.snapshot()) {
+            try (EngineSnapshot snapshot = engine.reader().snapshot()) {
                 IntStream.range(0, 10_000)
                         .forEach(field -> write(engine, key(1, field), StoredValue.of(0, 0, new byte[1])));
                 assertThatThrownBy(() -> checkpoint(snapshot, model, false))
@@ -263,12 +264,12 @@ final class CopiedFilesTest {
     void theSearchForALongKeyRefusesFilesThatItDoesNotKnow() throws Exception {
         try (Engine engine = loadedEngine()) {
             write(engine, StoredKey.of(new byte[1], new byte[300]), null);
-            try (EngineSnapshot snapshot = engine.snapshot();
+            try (EngineSnapshot snapshot = engine.reader().snapshot();
                     IngestedLayers layers = snapshot.ingestedLayers(false).orElseThrow()) {
-                engine.flush();
+                engine.maintenance().flush();
                 assertThatThrownBy(layers.above()::next).hasMessageContaining("may have missed a file");
             }
-            try (EngineSnapshot snapshot = engine.snapshot()) {
+            try (EngineSnapshot snapshot = engine.reader().snapshot()) {
                 assertThat(checkpoint(snapshot, model, false)).isPresent();
             }
         }
@@ -282,7 +283,7 @@ final class CopiedFilesTest {
             load(engine, "first", build("first", false), LoadMode.MERGE);
             write(engine, key(1, 0), null);
             load(engine, "second", build("second", false), LoadMode.MERGE);
-            try (EngineSnapshot snapshot = engine.snapshot();
+            try (EngineSnapshot snapshot = engine.reader().snapshot();
                     IngestedLayers layers = snapshot.ingestedLayers(false).orElse(null)) {
                 assertThat(layers).isNull();
             }
@@ -302,7 +303,7 @@ final class CopiedFilesTest {
                 }
                 disturb(engine);
                 NavigableMap<byte[], byte[]> expected = new TreeMap<>(model);
-                try (EngineSnapshot snapshot = engine.snapshot()) {
+                try (EngineSnapshot snapshot = engine.reader().snapshot()) {
                     disturb(engine);
                     copies += checkpoint(snapshot, expected, allowsBehind).isPresent() ? 1 : 0;
                 }
@@ -339,7 +340,7 @@ final class CopiedFilesTest {
         try (Engine engine = factory.open(directory.resolve("engine"), false)) {
             Path shared =
                     load(engine, "set", build("set", false), LoadMode.REPLACE).get(0);
-            try (EngineSnapshot snapshot = engine.snapshot()) {
+            try (EngineSnapshot snapshot = engine.reader().snapshot()) {
                 corrupt(paths("1", checkpoint(snapshot, model, false).orElseThrow())
                         .get(0));
                 assertThat(checkpoint(snapshot, model, false)).isPresent();
@@ -348,7 +349,9 @@ final class CopiedFilesTest {
                 corrupt(shared);
                 assertThatThrownBy(() -> checkpoint(snapshot, model, false)).isInstanceOf(UnfitParentException.class);
                 assertThat(store.list(location("4").partitionPath(0))).isEmpty();
-                assertThatThrownBy(() -> engine.storedFiles().forEach(file -> engine.verify(file.path())))
+                assertThatThrownBy(() -> engine.maintenance()
+                                .storedFiles()
+                                .forEach(file -> engine.maintenance().verify(file.path())))
                         .hasMessageContaining("fails verification");
             }
         }
@@ -394,7 +397,7 @@ final class CopiedFilesTest {
     }
 
     private void write(Engine engine, byte[] key, byte @Nullable [] value) {
-        engine.apply(++decree, List.of(new RowChange(key, value)));
+        engine.writer().apply(++decree, List.of(new RowChange(key, value)));
     }
 
     /** Writes the next checkpoint to the remote store, with the strategy that a server chooses. */
@@ -410,9 +413,15 @@ final class CopiedFilesTest {
             NodeCheckpoints node = NodeCheckpoints.uploading(
                     new BlockStores(List.of()).with("store", remote), throttle, downloader, time, 1, Runnable::run);
             PartitionCheckpoint writer = new PartitionCheckpoint(
-                    new Gpid(1, 0), time, directory.resolve("save"), node, clock, engine::appliedDecree, () -> {});
+                    new Gpid(1, 0),
+                    time,
+                    directory.resolve("save"),
+                    node,
+                    clock,
+                    engine.status()::appliedDecree,
+                    () -> {});
             writer.onOrder(isFull ? order : order.setParentEpoch(epoch - 1).setAfterLoad(epoch == 1), decree);
-            writer.onTick(engine, decree, decree);
+            writer.onTick(engine.reader(), decree, decree);
             CheckpointReport report = Objects.requireNonNull(writer.report());
             assertThat(report.getPhase()).as("%s", report).isEqualTo(CheckpointPhase.WRITTEN);
             return new UploadedSet(remote, CheckpointDirectory.location("root", epoch, "app"), patience)
@@ -436,7 +445,7 @@ final class CopiedFilesTest {
             int kind = random.nextInt(4);
             for (int field = random.nextInt(6); field >= 0; field--) {
                 byte[] value = kind < 2 ? null : StoredValue.of(kind == 2 ? NOW - 1 : NOW + 1, 0, new byte[i]);
-                engine.apply(++decree, List.of(new RowChange(key(entity, field), value)));
+                engine.writer().apply(++decree, List.of(new RowChange(key(entity, field), value)));
                 model.put(key(entity, field), value == null ? Tombstone.value() : value);
             }
         }
@@ -445,7 +454,7 @@ final class CopiedFilesTest {
         model.put(deleted, Tombstone.ofEntity());
         int choice = random.nextInt(20);
         if (choice < 4) {
-            engine.flush();
+            engine.maintenance().flush();
         } else if (choice < 8) {
             NavigableMap<byte[], byte[]> before = new TreeMap<>(model);
             model.clear();
@@ -453,7 +462,7 @@ final class CopiedFilesTest {
             load(engine, "merge", build("merge", false), LoadMode.MERGE);
             before.forEach(model::putIfAbsent);
         } else if (choice == 8) {
-            engine.compact(EngineCompaction.ANY_LEVEL, false);
+            engine.compaction().compact(EngineCompaction.ANY_LEVEL, false);
         }
     }
 
@@ -518,7 +527,7 @@ final class CopiedFilesTest {
     private List<Path> load(Engine engine, String name, Manifest set, LoadMode mode) throws Exception {
         List<Path> staged = paths(name, set);
         decree++;
-        engine.publish(decree, new Publish(decree, mode, decree, ""), staged);
+        engine.writer().publish(decree, new Publish(decree, mode, decree, ""), staged);
         return staged;
     }
 

@@ -55,9 +55,9 @@ final class CrashScript {
     record Found(long decree, long publishedLoadId, List<GenerationInfo> generations, SortedMap<String, String> rows) {
         static Found in(Engine engine) {
             return new Found(
-                    engine.appliedDecree(),
-                    engine.publishedLoadId(),
-                    engine.generations(),
+                    engine.status().appliedDecree(),
+                    engine.status().publishedLoadId(),
+                    engine.status().generations(),
                     EngineContract.rows(engine));
         }
     }
@@ -97,37 +97,37 @@ final class CrashScript {
     /** Runs the script. A simulated crash throws and leaves the engine open. */
     Engine run(EngineFactory factory) {
         Engine engine = factory.open(directory.resolve("engine"));
-        long begin = engine.appliedDecree();
+        long begin = engine.status().appliedDecree();
         for (long decree = begin + 1; decree <= LOG.size(); decree++) {
             if (begin == 0 && decree == 3) {
-                engine.preparePublish(publish(7), staged(7));
+                engine.staging().preparePublish(publish(7), staged(7));
             }
             if (begin == 0 && decree == 7) {
-                engine.stagePublish(replacement(9), staged(9), bytes -> {});
+                engine.staging().stagePublish(replacement(9), staged(9), bytes -> {});
             }
             if (begin == 0 && decree == 8) {
-                engine.preparePublish(replacement(9), staged(9));
+                engine.staging().preparePublish(replacement(9), staged(9));
             }
             apply(engine, decree);
             if (begin == 0 && (decree == 1 || decree == 5)) {
-                engine.flush();
+                engine.maintenance().flush();
             }
             if (begin == 0 && decree == 6) {
-                engine.checkpoint(directory.resolve("checkpoint"));
+                engine.maintenance().checkpoint(directory.resolve("checkpoint"));
                 install();
             }
         }
         // A drop is durable immediately, so the state after a crash must not need the generation.
-        engine.dropGeneration(9);
+        engine.maintenance().dropGeneration(9);
         return engine;
     }
 
     private void apply(Engine engine, long decree) {
         Change change = LOG.get((int) decree - 1);
         if (change instanceof Publish publish) {
-            engine.publish(decree, publish, staged(publish.loadId()));
+            engine.writer().publish(decree, publish, staged(publish.loadId()));
         } else if (change instanceof Rows rows) {
-            engine.apply(decree, List.<RowChange>copyOf(rows.rows()));
+            engine.writer().apply(decree, List.<RowChange>copyOf(rows.rows()));
         }
     }
 

@@ -58,13 +58,13 @@ final class DictionaryFilesTest {
         }
         try (Engine plain = load("plain", false);
                 Engine engine = load("dictionary", true)) {
-            assertThat(plain.compactionBytes(true)).isEqualTo(largestFileBytes(plain));
+            assertThat(plain.compaction().compactionBytes(true)).isEqualTo(largestFileBytes(plain));
 
-            long estimate = engine.compactionBytes(true);
-            engine.compact(EngineCompaction.ANY_LEVEL, true);
+            long estimate = engine.compaction().compactionBytes(true);
+            engine.compaction().compact(EngineCompaction.ANY_LEVEL, true);
 
             assertThat(estimate).isGreaterThanOrEqualTo(largestFileBytes(engine));
-            assertThat(engine.compactionBytes(true)).isEqualTo(largestFileBytes(engine));
+            assertThat(engine.compaction().compactionBytes(true)).isEqualTo(largestFileBytes(engine));
         }
     }
 
@@ -73,15 +73,15 @@ final class DictionaryFilesTest {
     void anEvictedDictionaryHidesNoRow(boolean isCompacted) throws IOException {
         try (Engine other = load("plain", false);
                 Engine engine = load("dictionary", true);
-                EngineSnapshot snapshot = engine.snapshot()) {
+                EngineSnapshot snapshot = engine.reader().snapshot()) {
             if (isCompacted) {
-                engine.compact(EngineCompaction.ANY_LEVEL, true);
+                engine.compaction().compact(EngineCompaction.ANY_LEVEL, true);
             }
-            assertThat(engine.get(key(0))).isEqualTo(value(0));
+            assertThat(engine.reader().get(key(0))).isEqualTo(value(0));
             // Two reads give a block the same priority in the cache as a dictionary.
-            IntStream.range(0, ROWS / 10).forEach(row -> other.get(key(10 * row)));
+            IntStream.range(0, ROWS / 10).forEach(row -> other.reader().get(key(10 * row)));
 
-            assertThat(engine.getFromMemory(key(0))).isSameAs(ReadableRows.NOT_IN_MEMORY);
+            assertThat(engine.reader().getFromMemory(key(0))).isSameAs(ReadableRows.NOT_IN_MEMORY);
             List<Integer> rows = IntStream.range(0, 100).mapToObj(i -> 500 * i).toList();
             List<byte @Nullable []> found = new ArrayList<>();
             snapshot.getAll(rows.stream().map(this::key).toList(), found::add);
@@ -97,7 +97,7 @@ final class DictionaryFilesTest {
                 writer.add(key(row), value(row));
             }
             Engine engine = factory.open(directory.resolve(name), false);
-            engine.publish(1, 1_800_000_000_000L, new Publish(1, LoadMode.REPLACE, 1, ""), writer.finish());
+            engine.writer().publish(1, 1_800_000_000_000L, new Publish(1, LoadMode.REPLACE, 1, ""), writer.finish());
             return engine;
         }
     }
@@ -105,7 +105,7 @@ final class DictionaryFilesTest {
     /** One file holds all rows. */
     private static long largestFileBytes(Engine engine) throws IOException {
         long largest = 0;
-        for (StoredFile file : engine.storedFiles()) {
+        for (StoredFile file : engine.maintenance().storedFiles()) {
             largest = Math.max(largest, Files.size(file.path()));
         }
         return largest;

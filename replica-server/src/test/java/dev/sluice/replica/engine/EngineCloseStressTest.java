@@ -12,6 +12,7 @@ import dev.sluice.replica.engine.EngineCompaction.CompactionMark;
 import dev.sluice.replica.engine.EngineSnapshot.Cursor;
 import dev.sluice.replica.engine.EngineSnapshot.ForwardCursor;
 import dev.sluice.replica.engine.rocks.RocksEngineFactory;
+import dev.sluice.replica.engine.testing.InterceptedEngine;
 import dev.sluice.replica.mutation.Change.HistoryMark;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.wire.bulkload.LoadMode;
@@ -79,82 +80,93 @@ class EngineCloseStressTest {
         threads.shutdownNow();
     }
 
-    /** Each entry gets its own engine. Add new methods of {@link Engine} here. */
+    /** Each entry gets its own engine. Add new methods of the engine's roles here. */
     private List<Consumer<Engine>> engineCalls() {
         return List.of(
                 engine -> {
-                    engine.appliedDecree();
-                    engine.epoch();
-                    engine.history();
-                    engine.generations();
-                    engine.servingOrder();
-                    engine.servingPeriods();
-                    engine.lastCompaction();
-                    engine.durableDecree();
-                    engine.knownDurableDecree();
-                    engine.lastWriteMs();
-                    engine.guardedWrites();
+                    engine.status().appliedDecree();
+                    engine.status().epoch();
+                    engine.status().history();
+                    engine.status().generations();
+                    engine.status().servingOrder();
+                    engine.status().servingPeriods();
+                    engine.compaction().lastCompaction();
+                    engine.status().durableDecree();
+                    engine.status().knownDurableDecree();
+                    engine.status().lastWriteMs();
+                    engine.status().guardedWrites();
                 },
-                Engine::firstExpiry,
-                Engine::beginExpiryScan,
+                engine -> engine.maintenance().firstExpiry(),
+                engine -> engine.maintenance().beginExpiryScan(),
                 asOwner(engine -> {
-                    engine.beginExpiryScan();
-                    engine.endExpiryScan(Integer.MAX_VALUE);
+                    engine.maintenance().beginExpiryScan();
+                    engine.maintenance().endExpiryScan(Integer.MAX_VALUE);
                 }),
-                Engine::size,
-                Engine::entityFilter,
-                Engine::isEntityFilterDue,
-                asOwner(engine -> engine.buildEntityFilter(() -> true)),
-                Engine::estimatedRows,
-                Engine::expectSortedRows,
-                Engine::historyDigest,
-                Engine::currentGeneration,
-                engine -> engine.previewKeptWrites(1, KEY),
-                engine -> engine.prefetchRemoval(List.of(KEY)),
-                Engine::flush,
-                Engine::findWaste,
-                Engine::findBackgroundDamage,
-                Engine::discardPrepared,
-                Engine::preparationProgress,
-                Engine::firstKnownExpiry,
-                engine -> engine.get(KEY),
-                engine -> engine.getFromMemory(KEY),
-                engine -> engine.compactionBytes(true),
-                engine -> engine.compact(EngineCompaction.ANY_LEVEL, true),
-                engine -> engine.recordCompaction(new CompactionMark(1, 1)),
-                engine -> engine.checkpoint(newPath()),
-                engine -> engine.storedFiles().forEach(file -> engine.verify(file.path())),
-                engine -> engine.findBehindConflict(staged),
-                engine -> engine.generations().forEach(each -> engine.isEmptyGeneration(each.id())),
-                engine -> engine.generations().forEach(each -> engine.dropGeneration(each.id())),
-                engine -> engine.stagePublish(nextLoad(engine, LoadMode.REPLACE), staged, bytes -> {}),
-                engine -> engine.preparePublish(nextLoad(engine, LoadMode.BEHIND), staged),
+                engine -> engine.reader().size(),
+                engine -> engine.reader().entityFilter(),
+                engine -> engine.maintenance().isEntityFilterDue(),
+                asOwner(engine -> engine.maintenance().buildEntityFilter(() -> true)),
+                engine -> engine.reader().estimatedRows(),
+                engine -> engine.writer().expectSortedRows(),
+                engine -> engine.reader().historyDigest(),
+                engine -> engine.status().currentGeneration(),
+                engine -> engine.staging().previewKeptWrites(1, KEY),
+                engine -> engine.maintenance().prefetchRemoval(List.of(KEY)),
+                engine -> engine.maintenance().flush(),
+                engine -> engine.compaction().findWaste(),
+                engine -> engine.maintenance().findBackgroundDamage(),
+                engine -> engine.staging().discardPrepared(),
+                engine -> engine.staging().preparationProgress(),
+                engine -> engine.maintenance().firstKnownExpiry(),
+                engine -> engine.reader().get(KEY),
+                engine -> engine.reader().getFromMemory(KEY),
+                engine -> engine.compaction().compactionBytes(true),
+                engine -> engine.compaction().compact(EngineCompaction.ANY_LEVEL, true),
+                engine -> engine.compaction().recordCompaction(new CompactionMark(1, 1)),
+                engine -> engine.maintenance().checkpoint(newPath()),
+                engine -> engine.maintenance()
+                        .storedFiles()
+                        .forEach(file -> engine.maintenance().verify(file.path())),
+                engine -> engine.staging().findBehindConflict(staged),
+                engine -> engine.status()
+                        .generations()
+                        .forEach(each -> engine.status().isEmptyGeneration(each.id())),
+                engine -> engine.status()
+                        .generations()
+                        .forEach(each -> engine.maintenance().dropGeneration(each.id())),
+                engine -> engine.staging().stagePublish(nextLoad(engine, LoadMode.REPLACE), staged, bytes -> {}),
+                engine -> engine.staging().preparePublish(nextLoad(engine, LoadMode.BEHIND), staged),
                 engine -> {
-                    try (EngineSnapshot snapshot = engine.snapshot()) {
+                    try (EngineSnapshot snapshot = engine.reader().snapshot()) {
                         assertThat(EngineDigest.of(snapshot, 0).rows()).isEqualTo(3);
                     }
                 },
-                asOwner(engine -> engine.apply(engine.appliedDecree() + 1, List.of(put("b", "written")))),
-                asOwner(engine -> engine.apply(engine.appliedDecree() + 1, 2_000, List.of(remove("a")))),
-                asOwner(engine -> engine.mark(engine.appliedDecree() + 1, 1)),
-                asOwner(EngineCloseStressTest::recordHistory),
-                asOwner(engine -> engine.removeExpired(List.of(KEY), Integer.MAX_VALUE)),
                 asOwner(engine ->
-                        engine.publish(engine.appliedDecree() + 1, nextLoad(engine, LoadMode.BEHIND), staged)));
+                        engine.writer().apply(engine.status().appliedDecree() + 1, List.of(put("b", "written")))),
+                asOwner(engine ->
+                        engine.writer().apply(engine.status().appliedDecree() + 1, 2_000, List.of(remove("a")))),
+                asOwner(engine -> engine.writer().mark(engine.status().appliedDecree() + 1, 1)),
+                asOwner(EngineCloseStressTest::recordHistory),
+                asOwner(engine -> engine.maintenance().removeExpired(List.of(KEY), Integer.MAX_VALUE)),
+                asOwner(engine -> engine.writer()
+                        .publish(engine.status().appliedDecree() + 1, nextLoad(engine, LoadMode.BEHIND), staged)));
     }
 
     @Test
     void everyEngineMethodSurvivesGenerationDropsAndAClose() throws Exception {
         for (Consumer<Engine> call : engineCalls()) {
             RocksEngineFactory factory = new RocksEngineFactory(EngineOptions.DEFAULT);
-            Engine engine = recording(Engine.class, factory.open(newPath(), true));
+            Engine engine = InterceptedEngine.of(factory.open(newPath(), true), (role, method, arguments) -> {
+                called.add(method);
+                return method.invoke(role, arguments);
+            });
             recordHistory(engine);
             replace(engine);
             race(() -> call.accept(engine), () -> {
-                long replaced = engine.publishedLoadId();
+                long replaced = engine.status().publishedLoadId();
                 asOwner(this::replace).accept(engine);
-                engine.dropGeneration(0);
-                engine.dropGeneration(replaced);
+                engine.maintenance().dropGeneration(0);
+                engine.maintenance().dropGeneration(replaced);
                 // Leaves two generations, so that closing frees one before the other.
                 asOwner(this::replace).accept(engine);
                 engine.close();
@@ -162,7 +174,11 @@ class EngineCloseStressTest {
             });
             assertThat(engine.awaitClosed(WAIT_MS)).as("all pins are released").isTrue();
         }
-        assertAllCalled(Engine.class);
+        assertThat(Arrays.stream(Engine.class.getMethods())
+                        .filter(method -> method.getReturnType().isInterface()))
+                .as("the roles")
+                .isNotEmpty()
+                .allSatisfy(role -> assertAllCalled(role.getReturnType()));
     }
 
     @Test
@@ -170,7 +186,7 @@ class EngineCloseStressTest {
         try (RocksEngineFactory factory = new RocksEngineFactory(EngineOptions.DEFAULT)) {
             Engine engine = factory.open(newPath(), true);
             replace(engine);
-            engine.apply(engine.appliedDecree() + 1, List.of(remove("a")));
+            engine.writer().apply(engine.status().appliedDecree() + 1, List.of(remove("a")));
             List<Consumer<EngineSnapshot>> calls = List.of(
                     snapshot -> snapshot.get(KEY),
                     snapshot -> snapshot.prefetch(KEY),
@@ -189,7 +205,8 @@ class EngineCloseStressTest {
                     snapshot -> snapshot.cursorWithTombstones().close());
             for (int round = 0; round < SNAPSHOT_ROUNDS; round++) {
                 for (Consumer<EngineSnapshot> call : calls) {
-                    EngineSnapshot snapshot = recording(EngineSnapshot.class, engine.snapshot());
+                    EngineSnapshot snapshot =
+                            recording(EngineSnapshot.class, engine.reader().snapshot());
                     race(() -> call.accept(snapshot), snapshot::close);
                 }
                 raceCursor(engine, snapshot -> recording(Cursor.class, snapshot.cursor()), cursor -> {
@@ -212,7 +229,7 @@ class EngineCloseStressTest {
         try (Engine engine = factory.open(newPath())) {
             factory.close();
             replace(engine);
-            assertThat(engine.get(KEY)).isEqualTo(bytes("loaded"));
+            assertThat(engine.reader().get(KEY)).isEqualTo(bytes("loaded"));
             assertThat(factory.blockCacheBytesUsed()).isZero();
             assertThatThrownBy(() -> factory.open(newPath())).hasMessage("the engine factory is closed");
         }
@@ -222,7 +239,7 @@ class EngineCloseStressTest {
     void aCursorWithTombstonesRefusesAThreadThatDidNotOpenIt() throws Exception {
         try (RocksEngineFactory factory = new RocksEngineFactory(EngineOptions.DEFAULT);
                 Engine engine = factory.open(newPath(), true);
-                EngineSnapshot snapshot = engine.snapshot();
+                EngineSnapshot snapshot = engine.reader().snapshot();
                 ForwardCursor cursor =
                         threads.submit(snapshot::cursorWithTombstones).get()) {
             assertThatThrownBy(() -> cursor.seek(KEY)).hasMessageContaining("can be read only by thread");
@@ -234,12 +251,12 @@ class EngineCloseStressTest {
         try (RocksEngineFactory factory = new RocksEngineFactory(EngineOptions.DEFAULT);
                 Engine engine = factory.open(newPath())) {
             replace(engine);
-            long dropped = engine.publishedLoadId();
-            Path file = engine.storedFiles().get(0).path();
-            EngineSnapshot lastReader = engine.snapshot();
+            long dropped = engine.status().publishedLoadId();
+            Path file = engine.maintenance().storedFiles().get(0).path();
+            EngineSnapshot lastReader = engine.reader().snapshot();
             replace(engine);
-            try (EngineSnapshot other = engine.snapshot()) {
-                assertThat(engine.dropGeneration(dropped)).isTrue();
+            try (EngineSnapshot other = engine.reader().snapshot()) {
+                assertThat(engine.maintenance().dropGeneration(dropped)).isTrue();
                 assertThat(lastReader.get(KEY)).isEqualTo(bytes("loaded"));
                 assertThat(file).exists();
                 lastReader.close();
@@ -280,7 +297,7 @@ class EngineCloseStressTest {
         CompletableFuture<C> opened = new CompletableFuture<>();
         Future<?> user = threads.submit(() -> {
             C cursor;
-            try (EngineSnapshot snapshot = engine.snapshot()) {
+            try (EngineSnapshot snapshot = engine.reader().snapshot()) {
                 cursor = open.apply(snapshot);
             }
             // Calls every method once, however early the close comes.
@@ -328,15 +345,15 @@ class EngineCloseStressTest {
     }
 
     private void replace(Engine engine) {
-        engine.publish(engine.appliedDecree() + 1, 1_000, nextLoad(engine, LoadMode.REPLACE), staged);
+        engine.writer().publish(engine.status().appliedDecree() + 1, 1_000, nextLoad(engine, LoadMode.REPLACE), staged);
     }
 
     private static void recordHistory(Engine engine) {
-        engine.markHistory(engine.appliedDecree() + 1, 1_000, new HistoryMark(true, 0, 0, 0));
+        engine.writer().markHistory(engine.status().appliedDecree() + 1, 1_000, new HistoryMark(true, 0, 0, 0));
     }
 
     private static Publish nextLoad(Engine engine, LoadMode mode) {
-        return new Publish(engine.publishedLoadId() + 1, mode, 1, "digest");
+        return new Publish(engine.status().publishedLoadId() + 1, mode, 1, "digest");
     }
 
     private Path newPath() {

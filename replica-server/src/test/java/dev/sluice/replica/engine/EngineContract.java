@@ -51,34 +51,35 @@ abstract class EngineContract {
         List<byte[]> keys = List.of(new byte[] {1}, new byte[] {2}, new byte[] {3}, new byte[] {4}, new byte[] {5});
         try (EngineFactory factory = factory();
                 Engine engine = factory.open(directory("engine"))) {
-            engine.apply(
-                    1,
-                    List.of(
-                            new RowChange(keys.get(0), expired),
-                            new RowChange(keys.get(1), later),
-                            new RowChange(keys.get(2), never),
-                            new RowChange(keys.get(3), tooShort)));
+            engine.writer()
+                    .apply(
+                            1,
+                            List.of(
+                                    new RowChange(keys.get(0), expired),
+                                    new RowChange(keys.get(1), later),
+                                    new RowChange(keys.get(2), never),
+                                    new RowChange(keys.get(3), tooShort)));
 
-            assertThat(engine.removeExpired(keys, 100)).isEqualTo(1);
+            assertThat(engine.maintenance().removeExpired(keys, 100)).isEqualTo(1);
 
-            assertThat(engine.appliedDecree()).isEqualTo(1);
-            assertThat(engine.get(keys.get(0))).isNull();
-            assertThat(engine.get(keys.get(1))).isEqualTo(later);
-            assertThat(engine.get(keys.get(2))).isEqualTo(never);
-            assertThat(engine.get(keys.get(3))).isEqualTo(tooShort);
-            assertThat(engine.removeExpired(keys, 100)).isZero();
-            assertThat(engine.flush()).isEqualTo(1);
-            engine.apply(2, List.of());
-            assertThat(engine.flush()).isEqualTo(2);
+            assertThat(engine.status().appliedDecree()).isEqualTo(1);
+            assertThat(engine.reader().get(keys.get(0))).isNull();
+            assertThat(engine.reader().get(keys.get(1))).isEqualTo(later);
+            assertThat(engine.reader().get(keys.get(2))).isEqualTo(never);
+            assertThat(engine.reader().get(keys.get(3))).isEqualTo(tooShort);
+            assertThat(engine.maintenance().removeExpired(keys, 100)).isZero();
+            assertThat(engine.maintenance().flush()).isEqualTo(1);
+            engine.writer().apply(2, List.of());
+            assertThat(engine.maintenance().flush()).isEqualTo(2);
         }
     }
 
     @Test
     void beginsEmptyAtDecreeZero() {
         try (Engine engine = open()) {
-            assertThat(engine.appliedDecree()).isZero();
-            assertThat(engine.durableDecree()).isZero();
-            assertThat(engine.publishedLoadId()).isZero();
+            assertThat(engine.status().appliedDecree()).isZero();
+            assertThat(engine.status().durableDecree()).isZero();
+            assertThat(engine.status().publishedLoadId()).isZero();
             assertThat(rows(engine)).isEmpty();
         }
     }
@@ -86,10 +87,10 @@ abstract class EngineContract {
     @Test
     void appliesRowsInOrderAtEachDecree() {
         try (Engine engine = open()) {
-            engine.apply(1, List.of(put("a", "1"), put("b", "1")));
-            engine.apply(2, List.of(put("a", "2"), remove("b"), put("c", "2"), put("c", "3")));
-            engine.apply(3, List.of());
-            assertThat(engine.appliedDecree()).isEqualTo(3);
+            engine.writer().apply(1, List.of(put("a", "1"), put("b", "1")));
+            engine.writer().apply(2, List.of(put("a", "2"), remove("b"), put("c", "2"), put("c", "3")));
+            engine.writer().apply(3, List.of());
+            assertThat(engine.status().appliedDecree()).isEqualTo(3);
             assertThat(rows(engine)).containsExactly(Map.entry("a", "2"), Map.entry("c", "3"));
             assertThat(get(engine, "a")).isEqualTo("2");
             assertThat(get(engine, "b")).isNull();
@@ -99,27 +100,27 @@ abstract class EngineContract {
     @Test
     void aReadFromMemoryReturnsTheCurrentRow() {
         try (Engine engine = open()) {
-            engine.apply(1, List.of(put("a", "1"), put("b", "1")));
-            assertThat(text(engine.getFromMemory(bytes("a")))).isEqualTo("1");
-            engine.apply(2, List.of(put("a", "2"), remove("b")));
-            assertThat(text(engine.getFromMemory(bytes("a")))).isEqualTo("2");
-            assertThat(engine.getFromMemory(bytes("b"))).isNull();
-            engine.publish(3, publish(1), List.of(stage("s", Map.of("a", "loaded"))));
-            assertThat(text(engine.getFromMemory(bytes("a")))).isIn("", "loaded");
-            engine.apply(4, List.of(put("a", "4")));
-            assertThat(text(engine.getFromMemory(bytes("a")))).isEqualTo("4");
+            engine.writer().apply(1, List.of(put("a", "1"), put("b", "1")));
+            assertThat(text(engine.reader().getFromMemory(bytes("a")))).isEqualTo("1");
+            engine.writer().apply(2, List.of(put("a", "2"), remove("b")));
+            assertThat(text(engine.reader().getFromMemory(bytes("a")))).isEqualTo("2");
+            assertThat(engine.reader().getFromMemory(bytes("b"))).isNull();
+            engine.writer().publish(3, publish(1), List.of(stage("s", Map.of("a", "loaded"))));
+            assertThat(text(engine.reader().getFromMemory(bytes("a")))).isIn("", "loaded");
+            engine.writer().apply(4, List.of(put("a", "4")));
+            assertThat(text(engine.reader().getFromMemory(bytes("a")))).isEqualTo("4");
         }
     }
 
     @Test
     void aDecreeOutOfOrderIsRefused() {
         try (Engine engine = open()) {
-            engine.apply(1, List.of());
-            assertThatThrownBy(() -> engine.apply(1, List.of())).isInstanceOf(IllegalArgumentException.class);
-            assertThatThrownBy(() -> engine.apply(3, List.of()))
+            engine.writer().apply(1, List.of());
+            assertThatThrownBy(() -> engine.writer().apply(1, List.of())).isInstanceOf(IllegalArgumentException.class);
+            assertThatThrownBy(() -> engine.writer().apply(3, List.of()))
                     .isInstanceOf(IllegalArgumentException.class)
                     .hasMessageContaining("cannot apply decree 3, expected 2");
-            assertThatThrownBy(() -> engine.publish(1, publish(1), List.of()))
+            assertThatThrownBy(() -> engine.writer().publish(1, publish(1), List.of()))
                     .isInstanceOf(IllegalArgumentException.class);
         }
     }
@@ -127,15 +128,15 @@ abstract class EngineContract {
     @Test
     void closingLosesWhatWasNotFlushedAsACrashDoes() {
         try (Engine engine = open()) {
-            engine.apply(1, List.of(put("a", "1")));
-            assertThat(engine.durableDecree()).isZero();
-            assertThat(engine.flush()).isEqualTo(1);
-            engine.apply(2, List.of(put("a", "2"), put("b", "2")));
-            assertThat(engine.durableDecree()).isEqualTo(1);
+            engine.writer().apply(1, List.of(put("a", "1")));
+            assertThat(engine.status().durableDecree()).isZero();
+            assertThat(engine.maintenance().flush()).isEqualTo(1);
+            engine.writer().apply(2, List.of(put("a", "2"), put("b", "2")));
+            assertThat(engine.status().durableDecree()).isEqualTo(1);
         }
         try (Engine engine = open()) {
-            assertThat(engine.appliedDecree()).isEqualTo(1);
-            assertThat(engine.durableDecree()).isEqualTo(1);
+            assertThat(engine.status().appliedDecree()).isEqualTo(1);
+            assertThat(engine.status().durableDecree()).isEqualTo(1);
             assertThat(rows(engine)).containsExactly(Map.entry("a", "1"));
         }
     }
@@ -143,10 +144,10 @@ abstract class EngineContract {
     @Test
     void aSnapshotStaysAsItWas() {
         try (Engine engine = open()) {
-            engine.apply(1, List.of(put("a", "1"), put("b", "1")));
-            try (EngineSnapshot snapshot = engine.snapshot()) {
-                engine.apply(2, List.of(put("a", "2"), remove("b"), put("c", "2")));
-                engine.publish(3, publish(1), List.of(stage("s", Map.of("b", "loaded"))));
+            engine.writer().apply(1, List.of(put("a", "1"), put("b", "1")));
+            try (EngineSnapshot snapshot = engine.reader().snapshot()) {
+                engine.writer().apply(2, List.of(put("a", "2"), remove("b"), put("c", "2")));
+                engine.writer().publish(3, publish(1), List.of(stage("s", Map.of("b", "loaded"))));
                 assertThat(rows(snapshot)).containsExactly(Map.entry("a", "1"), Map.entry("b", "1"));
                 assertThat(text(snapshot.get(bytes("a")))).isEqualTo("1");
             }
@@ -157,8 +158,8 @@ abstract class EngineContract {
     @Test
     void aCursorWalksBothWays() {
         try (Engine engine = open()) {
-            engine.apply(1, List.of(put("b", "1"), put("d", "2"), put("f", "3")));
-            try (EngineSnapshot snapshot = engine.snapshot();
+            engine.writer().apply(1, List.of(put("b", "1"), put("d", "2"), put("f", "3")));
+            try (EngineSnapshot snapshot = engine.reader().snapshot();
                     EngineSnapshot.Cursor cursor = snapshot.cursor()) {
                 assertThat(cursor.isValid()).isFalse();
                 cursor.seek(bytes("c"));
@@ -183,13 +184,14 @@ abstract class EngineContract {
     @Test
     void keysAreOrderedAsUnsignedBytes() {
         try (Engine engine = open()) {
-            engine.apply(
-                    1,
-                    List.of(
-                            new RowChange(new byte[] {(byte) 0x80}, bytes("high")),
-                            new RowChange(new byte[] {0x7f}, bytes("low"))));
+            engine.writer()
+                    .apply(
+                            1,
+                            List.of(
+                                    new RowChange(new byte[] {(byte) 0x80}, bytes("high")),
+                                    new RowChange(new byte[] {0x7f}, bytes("low"))));
             assertThat(rows(engine).values()).containsExactlyInAnyOrder("low", "high");
-            try (EngineSnapshot snapshot = engine.snapshot();
+            try (EngineSnapshot snapshot = engine.reader().snapshot();
                     EngineSnapshot.Cursor cursor = snapshot.cursor()) {
                 cursor.seek(new byte[0]);
                 assertThat(text(cursor.value())).isEqualTo("low");
@@ -200,14 +202,14 @@ abstract class EngineContract {
     @Test
     void staysOpenUntilTheLastSnapshotAndCursorAreClosed() throws InterruptedException {
         Engine engine = open();
-        engine.apply(1, List.of(put("a", "1")));
-        engine.flush();
-        EngineSnapshot snapshot = engine.snapshot();
+        engine.writer().apply(1, List.of(put("a", "1")));
+        engine.maintenance().flush();
+        EngineSnapshot snapshot = engine.reader().snapshot();
         EngineSnapshot.Cursor cursor = snapshot.cursor();
         engine.close();
         engine.close();
-        assertThatThrownBy(() -> engine.get(bytes("a"))).isInstanceOf(EngineException.class);
-        assertThatThrownBy(engine::snapshot).isInstanceOf(EngineException.class);
+        assertThatThrownBy(() -> engine.reader().get(bytes("a"))).isInstanceOf(EngineException.class);
+        assertThatThrownBy(engine.reader()::snapshot).isInstanceOf(EngineException.class);
         assertThat(text(snapshot.get(bytes("a")))).isEqualTo("1");
         snapshot.close();
         snapshot.close();
@@ -230,25 +232,25 @@ abstract class EngineContract {
         Path one = stage("1", Map.of("a", "loaded", "b", "loaded"));
         Path two = stage("2", Map.of("c", "loaded"));
         try (Engine engine = open()) {
-            engine.apply(1, List.of(put("a", "before"), put("z", "before"), put("c", "before")));
-            engine.preparePublish(publish(7), List.of(one, two));
-            engine.apply(2, List.of(put("b", "before"), remove("c")));
-            engine.publish(3, publish(7), List.of(one, two));
-            engine.apply(4, List.of(put("c", "after")));
-            assertThat(engine.publishedLoadId()).isEqualTo(7);
-            assertThat(engine.appliedDecree()).isEqualTo(4);
+            engine.writer().apply(1, List.of(put("a", "before"), put("z", "before"), put("c", "before")));
+            engine.staging().preparePublish(publish(7), List.of(one, two));
+            engine.writer().apply(2, List.of(put("b", "before"), remove("c")));
+            engine.writer().publish(3, publish(7), List.of(one, two));
+            engine.writer().apply(4, List.of(put("c", "after")));
+            assertThat(engine.status().publishedLoadId()).isEqualTo(7);
+            assertThat(engine.status().appliedDecree()).isEqualTo(4);
             assertThat(rows(engine))
                     .containsExactly(
                             Map.entry("a", "loaded"),
                             Map.entry("b", "loaded"),
                             Map.entry("c", "after"),
                             Map.entry("z", "before"));
-            assertThat(engine.flush()).isEqualTo(4);
+            assertThat(engine.maintenance().flush()).isEqualTo(4);
         }
         deleteStaged(one);
         deleteStaged(two);
         try (Engine engine = open()) {
-            assertThat(engine.publishedLoadId()).isEqualTo(7);
+            assertThat(engine.status().publishedLoadId()).isEqualTo(7);
             assertThat(rows(engine)).hasSize(4);
         }
     }
@@ -259,13 +261,13 @@ abstract class EngineContract {
         Path file = stage("1", Map.of("a", "loaded"));
         Path older = stage("2", Map.of("a", "older"));
         try (Engine engine = open()) {
-            engine.publish(1, publish(7), List.of(file));
-            engine.apply(2, List.of(put("a", "after")));
-            engine.preparePublish(publish(7), List.of(file));
-            engine.publish(3, publish(7), List.of(file));
-            engine.publish(4, publish(6), List.of(older));
-            assertThat(engine.appliedDecree()).isEqualTo(4);
-            assertThat(engine.publishedLoadId()).isEqualTo(7);
+            engine.writer().publish(1, publish(7), List.of(file));
+            engine.writer().apply(2, List.of(put("a", "after")));
+            engine.staging().preparePublish(publish(7), List.of(file));
+            engine.writer().publish(3, publish(7), List.of(file));
+            engine.writer().publish(4, publish(6), List.of(older));
+            assertThat(engine.status().appliedDecree()).isEqualTo(4);
+            assertThat(engine.status().publishedLoadId()).isEqualTo(7);
             assertThat(get(engine, "a")).isEqualTo("after");
         }
     }
@@ -275,22 +277,22 @@ abstract class EngineContract {
     void anIngestThatSurvivedACrashIsNotRepeated() {
         Path file = stage("1", Map.of("a", "loaded", "b", "loaded"));
         try (Engine engine = open()) {
-            engine.apply(1, List.of(put("a", "before")));
-            engine.publish(2, publish(7), List.of(file));
+            engine.writer().apply(1, List.of(put("a", "before")));
+            engine.writer().publish(2, publish(7), List.of(file));
         }
         try (Engine engine = open()) {
-            assertThat(engine.appliedDecree()).isEqualTo(1);
-            assertThat(engine.publishedLoadId()).isZero();
+            assertThat(engine.status().appliedDecree()).isEqualTo(1);
+            assertThat(engine.status().publishedLoadId()).isZero();
             assertThat(get(engine, "a")).isEqualTo("loaded");
-            engine.preparePublish(publish(7), List.of(file));
-            engine.publish(2, publish(7), List.of(file));
-            engine.apply(3, List.of(put("b", "after")));
+            engine.staging().preparePublish(publish(7), List.of(file));
+            engine.writer().publish(2, publish(7), List.of(file));
+            engine.writer().apply(3, List.of(put("b", "after")));
             assertThat(rows(engine)).containsExactly(Map.entry("a", "loaded"), Map.entry("b", "after"));
-            engine.flush();
+            engine.maintenance().flush();
         }
         try (Engine engine = open()) {
-            assertThat(engine.publishedLoadId()).isEqualTo(7);
-            assertThat(engine.appliedDecree()).isEqualTo(3);
+            assertThat(engine.status().publishedLoadId()).isEqualTo(7);
+            assertThat(engine.status().appliedDecree()).isEqualTo(3);
             assertThat(rows(engine)).containsExactly(Map.entry("a", "loaded"), Map.entry("b", "after"));
         }
     }
@@ -300,13 +302,13 @@ abstract class EngineContract {
         Path first = stage("1", Map.of("a", "first", "b", "first"));
         Path second = stage("2", Map.of("b", "second"));
         try (Engine engine = open()) {
-            engine.publish(1, publish(1), List.of(first));
-            engine.publish(2, publish(2), List.of(second));
-            assertThat(engine.durableDecree()).isEqualTo(1);
+            engine.writer().publish(1, publish(1), List.of(first));
+            engine.writer().publish(2, publish(2), List.of(second));
+            assertThat(engine.status().durableDecree()).isEqualTo(1);
         }
         try (Engine engine = open()) {
-            assertThat(engine.publishedLoadId()).isEqualTo(1);
-            engine.publish(2, publish(2), List.of(second));
+            assertThat(engine.status().publishedLoadId()).isEqualTo(1);
+            engine.writer().publish(2, publish(2), List.of(second));
             assertThat(rows(engine)).containsExactly(Map.entry("a", "first"), Map.entry("b", "second"));
         }
     }
@@ -315,15 +317,15 @@ abstract class EngineContract {
     @Test
     void aLoadWithoutFilesIsPublished() {
         try (Engine engine = open()) {
-            engine.apply(1, List.of(put("a", "1")));
-            engine.preparePublish(publish(7), List.of());
-            engine.publish(2, publish(7), List.of());
-            assertThat(engine.publishedLoadId()).isEqualTo(7);
-            engine.flush();
+            engine.writer().apply(1, List.of(put("a", "1")));
+            engine.staging().preparePublish(publish(7), List.of());
+            engine.writer().publish(2, publish(7), List.of());
+            assertThat(engine.status().publishedLoadId()).isEqualTo(7);
+            engine.maintenance().flush();
         }
         try (Engine engine = open()) {
-            assertThat(engine.publishedLoadId()).isEqualTo(7);
-            assertThat(engine.appliedDecree()).isEqualTo(2);
+            assertThat(engine.status().publishedLoadId()).isEqualTo(7);
+            assertThat(engine.status().appliedDecree()).isEqualTo(2);
             assertThat(rows(engine)).containsExactly(Map.entry("a", "1"));
         }
     }
@@ -331,18 +333,20 @@ abstract class EngineContract {
     @Test
     void aPreparationFlushesOnlyWhatThePublishWouldWaitFor() {
         try (Engine engine = open()) {
-            engine.apply(1, List.of());
+            engine.writer().apply(1, List.of());
             List<Path> files = List.of(stage("1", Map.of("a", "loaded")));
-            engine.preparePublish(publish(7), files);
-            assertThat(engine.durableDecree()).as("without a row").isZero();
+            engine.staging().preparePublish(publish(7), files);
+            assertThat(engine.status().durableDecree()).as("without a row").isZero();
 
-            engine.apply(2, List.of(put("a", "before")));
-            engine.preparePublish(publish(7), files);
-            assertThat(engine.durableDecree()).as("with one").isEqualTo(2);
+            engine.writer().apply(2, List.of(put("a", "before")));
+            engine.staging().preparePublish(publish(7), files);
+            assertThat(engine.status().durableDecree()).as("with one").isEqualTo(2);
 
-            engine.publish(3, publish(7), files);
-            engine.preparePublish(publish(8), List.of(stage("2", Map.of("a", "next"))));
-            assertThat(engine.durableDecree()).as("behind another load").isEqualTo(3);
+            engine.writer().publish(3, publish(7), files);
+            engine.staging().preparePublish(publish(8), List.of(stage("2", Map.of("a", "next"))));
+            assertThat(engine.status().durableDecree())
+                    .as("behind another load")
+                    .isEqualTo(3);
         }
     }
 
@@ -351,15 +355,15 @@ abstract class EngineContract {
     void preparingMakesNoRowsVisible() {
         Path file = stage("1", Map.of("a", "loaded"));
         try (Engine engine = open()) {
-            engine.preparePublish(publish(7), List.of(file));
-            engine.preparePublish(publish(7), List.of(file));
+            engine.staging().preparePublish(publish(7), List.of(file));
+            engine.staging().preparePublish(publish(7), List.of(file));
             assertThat(rows(engine)).isEmpty();
         }
         try (Engine engine = open()) {
             assertThat(rows(engine)).isEmpty();
-            assertThat(engine.publishedLoadId()).isZero();
+            assertThat(engine.status().publishedLoadId()).isZero();
             Path other = stage("2", Map.of("b", "loaded"));
-            engine.publish(1, publish(8), List.of(other));
+            engine.writer().publish(1, publish(8), List.of(other));
             assertThat(rows(engine)).containsExactly(Map.entry("b", "loaded"));
         }
     }
@@ -369,10 +373,10 @@ abstract class EngineContract {
         Path file = stage("1", Map.of("a", "loaded"));
         deleteStaged(file);
         try (Engine engine = open()) {
-            assertThatThrownBy(() -> engine.publish(1, publish(7), List.of(file)))
+            assertThatThrownBy(() -> engine.writer().publish(1, publish(7), List.of(file)))
                     .isInstanceOf(EngineException.class)
                     .hasMessageContaining(file.getFileName().toString());
-            assertThat(engine.publishedLoadId()).isZero();
+            assertThat(engine.status().publishedLoadId()).isZero();
         }
     }
 
@@ -381,26 +385,26 @@ abstract class EngineContract {
     void aReplacementHidesAllEarlierRows() {
         Path file = stage("1", Map.of("a", "loaded", "b", "loaded"));
         try (Engine engine = open()) {
-            engine.apply(1, List.of(put("a", "before"), put("z", "before")));
-            engine.preparePublish(replacement(7), List.of(file));
+            engine.writer().apply(1, List.of(put("a", "before"), put("z", "before")));
+            engine.staging().preparePublish(replacement(7), List.of(file));
             assertThat(rows(engine)).containsOnlyKeys("a", "z");
-            engine.apply(2, List.of(put("y", "before")));
-            engine.publish(3, replacement(7), List.of(file));
+            engine.writer().apply(2, List.of(put("y", "before")));
+            engine.writer().publish(3, replacement(7), List.of(file));
             assertThat(rows(engine)).containsExactly(Map.entry("a", "loaded"), Map.entry("b", "loaded"));
             assertThat(get(engine, "z")).isNull();
-            assertThat(engine.generations())
+            assertThat(engine.status().generations())
                     .containsExactly(new GenerationInfo(0, false, 0), new GenerationInfo(7, true, 0));
-            engine.apply(4, List.of(put("z", "after"), remove("b")));
+            engine.writer().apply(4, List.of(put("z", "after"), remove("b")));
             assertThat(rows(engine)).containsExactly(Map.entry("a", "loaded"), Map.entry("z", "after"));
-            assertThat(engine.generations()).contains(new GenerationInfo(7, true, 2));
-            engine.flush();
+            assertThat(engine.status().generations()).contains(new GenerationInfo(7, true, 2));
+            engine.maintenance().flush();
         }
         deleteStaged(file);
         try (Engine engine = open()) {
-            assertThat(engine.publishedLoadId()).isEqualTo(7);
-            assertThat(engine.appliedDecree()).isEqualTo(4);
+            assertThat(engine.status().publishedLoadId()).isEqualTo(7);
+            assertThat(engine.status().appliedDecree()).isEqualTo(4);
             assertThat(rows(engine)).containsExactly(Map.entry("a", "loaded"), Map.entry("z", "after"));
-            assertThat(engine.generations()).contains(new GenerationInfo(7, true, 2));
+            assertThat(engine.status().generations()).contains(new GenerationInfo(7, true, 2));
         }
     }
 
@@ -408,18 +412,20 @@ abstract class EngineContract {
     void aStagedReplacementIsInvisibleAndIsPublishedWithoutAFlush() {
         List<Path> files = List.of(stage("1", Map.of("a", "loaded")));
         try (Engine engine = open()) {
-            engine.apply(1, List.of(put("z", "before")));
-            assertThat(engine.stagePublish(replacement(7), files, bytes -> {})).isFalse();
-            engine.preparePublish(replacement(7), files);
+            engine.writer().apply(1, List.of(put("z", "before")));
+            assertThat(engine.staging().stagePublish(replacement(7), files, bytes -> {}))
+                    .isFalse();
+            engine.staging().preparePublish(replacement(7), files);
             assertThat(rows(engine)).containsOnlyKeys("z");
-            assertThat(engine.generations()).containsExactly(new GenerationInfo(0, true, 0));
+            assertThat(engine.status().generations()).containsExactly(new GenerationInfo(0, true, 0));
 
-            engine.publish(2, replacement(7), files);
-            assertThat(engine.stagePublish(replacement(7), files, bytes -> {})).isFalse();
-            engine.discardPrepared();
+            engine.writer().publish(2, replacement(7), files);
+            assertThat(engine.staging().stagePublish(replacement(7), files, bytes -> {}))
+                    .isFalse();
+            engine.staging().discardPrepared();
 
             assertThat(rows(engine)).containsExactly(Map.entry("a", "loaded"));
-            assertThat(engine.durableDecree()).isZero();
+            assertThat(engine.status().durableDecree()).isZero();
         }
     }
 
@@ -428,14 +434,14 @@ abstract class EngineContract {
         List<Path> files = List.of(stage("1", Map.of("a", "loaded")));
         Engine engine = open();
         try (engine) {
-            engine.stagePublish(replacement(7), files, bytes -> {});
-            engine.discardPrepared();
-            engine.stagePublish(replacement(7), files, bytes -> {});
-            engine.checkpoint(directory("checkpoint"));
-            engine.publish(1, replacement(7), files);
+            engine.staging().stagePublish(replacement(7), files, bytes -> {});
+            engine.staging().discardPrepared();
+            engine.staging().stagePublish(replacement(7), files, bytes -> {});
+            engine.maintenance().checkpoint(directory("checkpoint"));
+            engine.writer().publish(1, replacement(7), files);
             assertThat(rows(engine)).containsExactly(Map.entry("a", "loaded"));
         }
-        engine.discardPrepared();
+        engine.staging().discardPrepared();
     }
 
     /** B.19: a rollback would hide them as well. */
@@ -444,15 +450,15 @@ abstract class EngineContract {
         Path first = stage("1", Map.of("a", "loaded"));
         Path second = stage("2", Map.of("b", "merged", "c", "merged"));
         try (Engine engine = open()) {
-            engine.publish(1, replacement(7), List.of(first));
-            engine.preparePublish(publish(8), List.of(second));
-            engine.publish(2, publish(8), List.of(second));
-            engine.apply(3, List.of(put("d", "after")));
-            assertThat(engine.generations()).contains(new GenerationInfo(7, true, 3));
-            engine.flush();
+            engine.writer().publish(1, replacement(7), List.of(first));
+            engine.staging().preparePublish(publish(8), List.of(second));
+            engine.writer().publish(2, publish(8), List.of(second));
+            engine.writer().apply(3, List.of(put("d", "after")));
+            assertThat(engine.status().generations()).contains(new GenerationInfo(7, true, 3));
+            engine.maintenance().flush();
         }
         try (Engine engine = open()) {
-            assertThat(engine.generations()).contains(new GenerationInfo(7, true, 3));
+            assertThat(engine.status().generations()).contains(new GenerationInfo(7, true, 3));
         }
     }
 
@@ -462,14 +468,16 @@ abstract class EngineContract {
         Path file = stage("1", Map.of("a", "loaded"));
         Engine engine = open();
         try (engine) {
-            engine.apply(1, List.of(put("a", "before"), put("b", "before")));
-            try (EngineSnapshot snapshot = engine.snapshot();
+            engine.writer().apply(1, List.of(put("a", "before"), put("b", "before")));
+            try (EngineSnapshot snapshot = engine.reader().snapshot();
                     EngineSnapshot.Cursor cursor = snapshot.cursor()) {
                 cursor.seek(bytes("a"));
-                engine.publish(2, replacement(7), List.of(file));
-                assertThat(engine.dropGeneration(7)).as("the current one").isFalse();
-                assertThat(engine.dropGeneration(0)).isTrue();
-                assertThat(engine.dropGeneration(0)).as("again").isFalse();
+                engine.writer().publish(2, replacement(7), List.of(file));
+                assertThat(engine.maintenance().dropGeneration(7))
+                        .as("the current one")
+                        .isFalse();
+                assertThat(engine.maintenance().dropGeneration(0)).isTrue();
+                assertThat(engine.maintenance().dropGeneration(0)).as("again").isFalse();
                 cursor.next();
                 assertThat(text(cursor.key())).isEqualTo("b");
                 assertThat(rows(snapshot)).containsExactly(Map.entry("a", "before"), Map.entry("b", "before"));
@@ -479,7 +487,7 @@ abstract class EngineContract {
         }
         assertThat(engine.awaitClosed(1_000)).isTrue();
         try (Engine again = open()) {
-            assertThat(again.generations()).containsExactly(new GenerationInfo(7, true, 0));
+            assertThat(again.status().generations()).containsExactly(new GenerationInfo(7, true, 0));
             assertThat(rows(again)).containsExactly(Map.entry("a", "loaded"));
         }
     }
@@ -489,20 +497,20 @@ abstract class EngineContract {
     void aReplacementThatACrashLostIsAppliedAgain() {
         Path file = stage("1", Map.of("a", "loaded"));
         try (Engine engine = open()) {
-            engine.apply(1, List.of(put("b", "before")));
-            engine.flush();
-            engine.preparePublish(replacement(7), List.of(file));
-            engine.publish(2, replacement(7), List.of(file));
-            engine.apply(3, List.of(put("c", "after")));
+            engine.writer().apply(1, List.of(put("b", "before")));
+            engine.maintenance().flush();
+            engine.staging().preparePublish(replacement(7), List.of(file));
+            engine.writer().publish(2, replacement(7), List.of(file));
+            engine.writer().apply(3, List.of(put("c", "after")));
         }
         try (Engine engine = open()) {
-            assertThat(engine.appliedDecree()).isEqualTo(1);
+            assertThat(engine.status().appliedDecree()).isEqualTo(1);
             assertThat(rows(engine)).containsExactly(Map.entry("b", "before"));
-            assertThat(engine.generations()).containsExactly(new GenerationInfo(0, true, 0));
-            engine.publish(2, replacement(7), List.of(file));
-            engine.apply(3, List.of(put("c", "after")));
+            assertThat(engine.status().generations()).containsExactly(new GenerationInfo(0, true, 0));
+            engine.writer().publish(2, replacement(7), List.of(file));
+            engine.writer().apply(3, List.of(put("c", "after")));
             assertThat(rows(engine)).containsExactly(Map.entry("a", "loaded"), Map.entry("c", "after"));
-            engine.publish(4, replacement(7), List.of(file));
+            engine.writer().publish(4, replacement(7), List.of(file));
             assertThat(rows(engine)).containsOnlyKeys("a", "c");
         }
     }
@@ -512,35 +520,35 @@ abstract class EngineContract {
     void aRollbackMakesAKeptGenerationCurrentAgain() {
         Path file = stage("1", Map.of("a", "loaded"));
         try (Engine engine = open()) {
-            engine.apply(1, List.of(put("a", "before")));
-            engine.publish(2, replacement(7), List.of(file));
-            engine.apply(3, List.of(put("b", "since")));
-            engine.publish(4, rollback(8, 0), List.of());
+            engine.writer().apply(1, List.of(put("a", "before")));
+            engine.writer().publish(2, replacement(7), List.of(file));
+            engine.writer().apply(3, List.of(put("b", "since")));
+            engine.writer().publish(4, rollback(8, 0), List.of());
             assertThat(rows(engine)).containsExactly(Map.entry("a", "before"));
-            assertThat(engine.generations())
+            assertThat(engine.status().generations())
                     .containsExactly(new GenerationInfo(0, true, 0), new GenerationInfo(7, false, 0));
-            engine.apply(5, List.of(put("c", "later")));
-            assertThat(engine.generations()).contains(new GenerationInfo(0, true, 1));
-            engine.publish(6, rollback(9, 7), List.of());
+            engine.writer().apply(5, List.of(put("c", "later")));
+            assertThat(engine.status().generations()).contains(new GenerationInfo(0, true, 1));
+            engine.writer().publish(6, rollback(9, 7), List.of());
             assertThat(rows(engine)).containsExactly(Map.entry("a", "loaded"), Map.entry("b", "since"));
         }
         try (Engine engine = open()) {
-            assertThat(engine.appliedDecree()).isLessThan(6);
+            assertThat(engine.status().appliedDecree()).isLessThan(6);
         }
     }
 
     @Test
     void theOrderOfServingSurvivesARestart() {
         try (Engine engine = open()) {
-            engine.publish(1, replacement(7), List.of());
-            engine.publish(2, replacement(8), List.of());
-            engine.publish(3, rollback(9, 7), List.of());
-            engine.publish(4, replacement(10), List.of());
-            engine.publish(5, rollback(11, 10), List.of());
-            engine.flush();
+            engine.writer().publish(1, replacement(7), List.of());
+            engine.writer().publish(2, replacement(8), List.of());
+            engine.writer().publish(3, rollback(9, 7), List.of());
+            engine.writer().publish(4, replacement(10), List.of());
+            engine.writer().publish(5, rollback(11, 10), List.of());
+            engine.maintenance().flush();
         }
         try (Engine engine = open()) {
-            assertThat(engine.servingOrder().replacedBy()).isEqualTo(Map.of(0L, 7L, 8L, 9L, 7L, 10L));
+            assertThat(engine.status().servingOrder().replacedBy()).isEqualTo(Map.of(0L, 7L, 8L, 9L, 7L, 10L));
         }
     }
 
@@ -548,19 +556,19 @@ abstract class EngineContract {
     void aReplacementThatWasNeverPublishedDoesNotBecomeAKeptGeneration() {
         Path file = stage("1", Map.of("a", "loaded"));
         try (Engine engine = open()) {
-            engine.preparePublish(replacement(7), List.of(file));
-            engine.publish(1, new Publish(8, LoadMode.MERGE, 8, "digest"), List.of());
-            engine.flush();
+            engine.staging().preparePublish(replacement(7), List.of(file));
+            engine.writer().publish(1, new Publish(8, LoadMode.MERGE, 8, "digest"), List.of());
+            engine.maintenance().flush();
         }
         try (Engine engine = open()) {
-            assertThat(engine.generations()).containsExactly(new GenerationInfo(0, true, 0));
+            assertThat(engine.status().generations()).containsExactly(new GenerationInfo(0, true, 0));
         }
     }
 
     @Test
     void aRollbackToAGenerationThatIsNotKeptIsRefused() {
         try (Engine engine = open()) {
-            assertThatThrownBy(() -> engine.preparePublish(rollback(8, 3), List.of()))
+            assertThatThrownBy(() -> engine.staging().preparePublish(rollback(8, 3), List.of()))
                     .isInstanceOf(EngineException.class)
                     .hasMessageContaining("generation 3 is not retained on this replica");
         }
@@ -571,12 +579,12 @@ abstract class EngineContract {
     void aGenerationIsDroppedOnlyOnceItsSuccessorSurvivesACrash() {
         Path file = stage("1", Map.of("a", "loaded"));
         try (Engine engine = open()) {
-            engine.apply(1, List.of(put("b", "before")));
-            engine.publish(2, replacement(7), List.of(file));
-            engine.dropGeneration(0);
+            engine.writer().apply(1, List.of(put("b", "before")));
+            engine.writer().publish(2, replacement(7), List.of(file));
+            engine.maintenance().dropGeneration(0);
         }
         try (Engine engine = open()) {
-            assertThat(engine.appliedDecree()).isEqualTo(2);
+            assertThat(engine.status().appliedDecree()).isEqualTo(2);
             assertThat(rows(engine)).containsExactly(Map.entry("a", "loaded"));
         }
     }
@@ -587,17 +595,17 @@ abstract class EngineContract {
         Path merged = stage("0", Map.of("m", "merged"));
         Path file = stage("1", Map.of("a", "behind", "b", "behind", "c", "behind", "m", "behind"));
         try (Engine engine = openForBehind()) {
-            engine.apply(1, List.of(put("a", "before"), put("b", "before")));
-            engine.publish(2, publish(6), List.of(merged));
-            engine.apply(3, List.of(remove("b")));
-            assertThat(engine.findBehindConflict(List.of(file))).isEmpty();
-            engine.preparePublish(behind(7), List.of(file));
-            engine.publish(4, behind(7), List.of(file));
+            engine.writer().apply(1, List.of(put("a", "before"), put("b", "before")));
+            engine.writer().publish(2, publish(6), List.of(merged));
+            engine.writer().apply(3, List.of(remove("b")));
+            assertThat(engine.staging().findBehindConflict(List.of(file))).isEmpty();
+            engine.staging().preparePublish(behind(7), List.of(file));
+            engine.writer().publish(4, behind(7), List.of(file));
             assertThat(rows(engine))
                     .containsExactly(Map.entry("a", "before"), Map.entry("c", "behind"), Map.entry("m", "merged"));
-            engine.apply(5, List.of(put("c", "after")));
+            engine.writer().apply(5, List.of(put("c", "after")));
             assertThat(get(engine, "c")).isEqualTo("after");
-            engine.flush();
+            engine.maintenance().flush();
         }
         try (Engine engine = openForBehind()) {
             assertThat(rows(engine))
@@ -610,19 +618,19 @@ abstract class EngineContract {
     void anIngestBehindThatSurvivedACrashIsNotRepeated() {
         Path file = stage("1", Map.of("a", "behind", "b", "behind"));
         try (Engine engine = openForBehind()) {
-            engine.apply(1, List.of(put("a", "before")));
-            engine.publish(2, behind(7), List.of(file));
+            engine.writer().apply(1, List.of(put("a", "before")));
+            engine.writer().publish(2, behind(7), List.of(file));
         }
         try (Engine engine = openForBehind()) {
-            for (long decree = engine.appliedDecree() + 1; decree <= 2; decree++) {
+            for (long decree = engine.status().appliedDecree() + 1; decree <= 2; decree++) {
                 if (decree == 1) {
-                    engine.apply(1, List.of(put("a", "before")));
+                    engine.writer().apply(1, List.of(put("a", "before")));
                 } else {
-                    engine.publish(2, behind(7), List.of(file));
+                    engine.writer().publish(2, behind(7), List.of(file));
                 }
             }
             assertThat(rows(engine)).containsExactly(Map.entry("a", "before"), Map.entry("b", "behind"));
-            engine.publish(3, behind(7), List.of(file));
+            engine.writer().publish(3, behind(7), List.of(file));
             assertThat(rows(engine)).hasSize(2);
         }
     }
@@ -638,29 +646,30 @@ abstract class EngineContract {
         byte[] lasting = StoredValue.of(now + 5, 0, bytes("lasting"));
         for (boolean cleaned : new boolean[] {false, true}) {
             try (Engine engine = factory().open(directory(cleaned ? "cleaned" : "not-cleaned"), true)) {
-                engine.apply(
-                        1,
-                        List.of(
-                                new RowChange(bytes("a"), over),
-                                new RowChange(bytes("b"), over),
-                                new RowChange(bytes("c"), lasting),
-                                new RowChange(bytes("d"), over),
-                                new RowChange(bytes("e"), over),
-                                new RowChange(bytes("f"), over)));
-                engine.apply(2, List.of(remove("b")));
+                engine.writer()
+                        .apply(
+                                1,
+                                List.of(
+                                        new RowChange(bytes("a"), over),
+                                        new RowChange(bytes("b"), over),
+                                        new RowChange(bytes("c"), lasting),
+                                        new RowChange(bytes("d"), over),
+                                        new RowChange(bytes("e"), over),
+                                        new RowChange(bytes("f"), over)));
+                engine.writer().apply(2, List.of(remove("b")));
                 if (cleaned) {
                     List<byte[]> keys = List.of(bytes("a"), bytes("d"), bytes("e"), bytes("f"));
-                    assertThat(engine.removeExpired(keys, now)).isEqualTo(4);
-                    assertThat(engine.removeExpired(keys, now)).isZero();
-                    engine.flush();
+                    assertThat(engine.maintenance().removeExpired(keys, now)).isEqualTo(4);
+                    assertThat(engine.maintenance().removeExpired(keys, now)).isZero();
+                    engine.maintenance().flush();
                 }
-                engine.preparePublish(publish, List.of(file));
+                engine.staging().preparePublish(publish, List.of(file));
                 // Between the preparation and the publish.
-                engine.apply(3, List.of(put("d", "written"), remove("e")));
-                engine.publish(4, publish, List.of(file));
+                engine.writer().apply(3, List.of(put("d", "written"), remove("e")));
+                engine.writer().publish(4, publish, List.of(file));
                 assertThat(get(engine, "a")).isEqualTo("behind");
                 assertThat(get(engine, "b")).isNull();
-                assertThat(engine.get(bytes("c"))).isEqualTo(lasting);
+                assertThat(engine.reader().get(bytes("c"))).isEqualTo(lasting);
                 assertThat(get(engine, "d")).isEqualTo("written");
                 assertThat(get(engine, "e")).isNull();
             }
@@ -676,11 +685,11 @@ abstract class EngineContract {
         Path file = stage("1", Map.of("a", "behind"));
         for (int run = 0; run < 2; run++) {
             try (Engine engine = openForBehind()) {
-                for (long decree = engine.appliedDecree() + 1; decree <= 2; decree++) {
+                for (long decree = engine.status().appliedDecree() + 1; decree <= 2; decree++) {
                     if (decree == 1) {
-                        engine.apply(1, List.of(new RowChange(bytes("a"), over)));
+                        engine.writer().apply(1, List.of(new RowChange(bytes("a"), over)));
                     } else {
-                        engine.publish(2, publish, List.of(file));
+                        engine.writer().publish(2, publish, List.of(file));
                     }
                 }
                 assertThat(get(engine, "a")).isEqualTo("behind");
@@ -692,14 +701,15 @@ abstract class EngineContract {
     @Test
     void aLoadBehindIsAppliedOverEarlierLoadsOfEveryMode() {
         try (Engine engine = openForBehind()) {
-            engine.publish(1, replacement(1), List.of(stage("1", Map.of("b", "replace", "y", "replace"))));
-            engine.publish(2, behind(2), List.of(stage("2", Map.of("b", "first", "c", "first", "x", "first"))));
-            engine.apply(3, List.of(remove("x"), remove("never-written")));
-            engine.compact(EngineCompaction.ANY_LEVEL, true);
+            engine.writer().publish(1, replacement(1), List.of(stage("1", Map.of("b", "replace", "y", "replace"))));
+            engine.writer()
+                    .publish(2, behind(2), List.of(stage("2", Map.of("b", "first", "c", "first", "x", "first"))));
+            engine.writer().apply(3, List.of(remove("x"), remove("never-written")));
+            engine.compaction().compact(EngineCompaction.ANY_LEVEL, true);
             List<Path> files = List.of(
                     stage("3", Map.of("a", "last", "b", "last", "c", "last", "never-written", "last", "x", "last")));
-            assertThat(engine.findBehindConflict(files)).isEmpty();
-            engine.publish(4, behind(3), files);
+            assertThat(engine.staging().findBehindConflict(files)).isEmpty();
+            engine.writer().publish(4, behind(3), files);
             assertThat(rows(engine)).isEqualTo(Map.of("a", "last", "b", "replace", "c", "first", "y", "replace"));
         }
     }
@@ -714,14 +724,15 @@ abstract class EngineContract {
         List<Path> files = List.of(stage("1", Map.of("a", "behind", "b", "behind")));
         for (long preparedForMs : new long[] {timeMs, epoch, timeMs - 60_000}) {
             try (Engine engine = factory().open(directory("at-" + preparedForMs), true)) {
-                engine.apply(
-                        1,
-                        List.of(
-                                new RowChange(bytes("a"), live),
-                                new RowChange(bytes("b"), StoredValue.of(now - 5, 0, bytes("expired")))));
-                engine.preparePublish(new Publish(7, LoadMode.BEHIND, epoch, "digest", preparedForMs), files);
-                engine.publish(2, new Publish(7, LoadMode.BEHIND, epoch, "digest", timeMs), files);
-                assertThat(engine.get(bytes("a"))).isEqualTo(live);
+                engine.writer()
+                        .apply(
+                                1,
+                                List.of(
+                                        new RowChange(bytes("a"), live),
+                                        new RowChange(bytes("b"), StoredValue.of(now - 5, 0, bytes("expired")))));
+                engine.staging().preparePublish(new Publish(7, LoadMode.BEHIND, epoch, "digest", preparedForMs), files);
+                engine.writer().publish(2, new Publish(7, LoadMode.BEHIND, epoch, "digest", timeMs), files);
+                assertThat(engine.reader().get(bytes("a"))).isEqualTo(live);
                 assertThat(get(engine, "b")).isEqualTo("behind");
             }
         }
@@ -740,17 +751,17 @@ abstract class EngineContract {
                     String key = "k" + random.nextInt(seed % 3 == 0 ? 4 : 80)
                             + List.of("", "\0", "x".repeat(700)).get(random.nextInt(3));
                     boolean isDelete = random.nextInt(4) <= seed % 4;
-                    engine.apply(decree, List.of(isDelete ? remove(key) : put(key, "v" + decree)));
+                    engine.writer().apply(decree, List.of(isDelete ? remove(key) : put(key, "v" + decree)));
                     expected.put(key, isDelete ? DELETED : "v" + decree);
                     if (random.nextInt(60) == 0) {
-                        snapshots.put(engine.snapshot(), new TreeMap<>(expected));
+                        snapshots.put(engine.reader().snapshot(), new TreeMap<>(expected));
                     } else if (random.nextInt(200) == 0) {
-                        engine.flush();
+                        engine.maintenance().flush();
                     } else if (random.nextInt(400) == 0) {
-                        engine.compact(EngineCompaction.ANY_LEVEL, true);
+                        engine.compaction().compact(EngineCompaction.ANY_LEVEL, true);
                     }
                 }
-                snapshots.put(engine.snapshot(), expected);
+                snapshots.put(engine.reader().snapshot(), expected);
                 for (var each : snapshots.entrySet()) {
                     try (EngineSnapshot snapshot = each.getKey()) {
                         assertThat(entries(snapshot)).as("seed %d", seed).containsExactlyEntriesOf(each.getValue());
@@ -763,8 +774,8 @@ abstract class EngineContract {
     @Test
     void anEngineThatDoesNotAllowLoadsBehindListsNoDeletedKey() {
         try (Engine engine = open()) {
-            engine.apply(1, List.of(put("a", "1"), remove("b")));
-            try (EngineSnapshot snapshot = engine.snapshot()) {
+            engine.writer().apply(1, List.of(put("a", "1"), remove("b")));
+            try (EngineSnapshot snapshot = engine.reader().snapshot()) {
                 assertThat(entries(snapshot)).isEqualTo(Map.of("a", "1"));
             }
         }
@@ -777,21 +788,21 @@ abstract class EngineContract {
                 stage("1", List.of(tombstone("a"), put("b", "row"), tombstone("c"), tombstone("d"), tombstone("e")));
         Path copy = directory("copy");
         try (Engine engine = openForBehind()) {
-            engine.publish(1, replacement(1), List.of(restored));
-            engine.apply(2, List.of(put("d", "written"), remove("f")));
-            assertThat(engine.removeExpired(List.of(bytes("a")), StoredValue.expiryNow(timeMs)))
+            engine.writer().publish(1, replacement(1), List.of(restored));
+            engine.writer().apply(2, List.of(put("d", "written"), remove("f")));
+            assertThat(engine.maintenance().removeExpired(List.of(bytes("a")), StoredValue.expiryNow(timeMs)))
                     .isZero();
-            engine.compact(EngineCompaction.ANY_LEVEL, true);
-            engine.checkpoint(copy);
+            engine.compaction().compact(EngineCompaction.ANY_LEVEL, true);
+            engine.maintenance().checkpoint(copy);
         }
         try (Engine learner = factory().open(copy, true)) {
             Path file = stage("2", Map.of("a", "behind", "c", "behind", "d", "behind", "f", "behind", "g", "behind"));
-            learner.publish(3, new Publish(2, LoadMode.BEHIND, timeMs, "digest"), List.of(file));
+            learner.writer().publish(3, new Publish(2, LoadMode.BEHIND, timeMs, "digest"), List.of(file));
 
             assertThat(rows(learner)).isEqualTo(Map.of("b", "row", "d", "written", "g", "behind"));
-            assertThat(learner.get(bytes("a"))).isNull();
-            assertThat(learner.getFromMemory(bytes("a"))).isIn(null, ReadableRows.NOT_IN_MEMORY);
-            try (EngineSnapshot snapshot = learner.snapshot();
+            assertThat(learner.reader().get(bytes("a"))).isNull();
+            assertThat(learner.reader().getFromMemory(bytes("a"))).isIn(null, ReadableRows.NOT_IN_MEMORY);
+            try (EngineSnapshot snapshot = learner.reader().snapshot();
                     EngineSnapshot.Cursor cursor = snapshot.cursor()) {
                 assertThat(snapshot.get(bytes("a"))).isNull();
                 cursor.seekForPrevious(bytes("f"));
@@ -825,8 +836,8 @@ abstract class EngineContract {
     @Test
     void aSnapshotDoesNotSeeALaterLoadBehind() {
         try (Engine engine = openForBehind();
-                EngineSnapshot before = engine.snapshot()) {
-            engine.publish(1, behind(1), List.of(stage("1", Map.of("a", "behind"))));
+                EngineSnapshot before = engine.reader().snapshot()) {
+            engine.writer().publish(1, behind(1), List.of(stage("1", Map.of("a", "behind"))));
             assertThat(rows(before)).isEmpty();
         }
     }
@@ -835,7 +846,7 @@ abstract class EngineContract {
     void anEngineWithoutIngestBehindReportsItBeforeAPublish() {
         Path file = stage("1", Map.of("a", "behind"));
         try (Engine engine = open()) {
-            assertThat(engine.findBehindConflict(List.of(file)).orElse(""))
+            assertThat(engine.staging().findBehindConflict(List.of(file)).orElse(""))
                     .contains("rocksdb.allow_ingest_behind=true");
         }
     }
@@ -846,22 +857,22 @@ abstract class EngineContract {
         Path copy = directory("copy");
         EngineDigest digest;
         try (Engine engine = open()) {
-            engine.apply(1, List.of(put("a", "1"), put("b", "1")));
-            engine.publish(2, publish(7), List.of(file));
-            assertThat(engine.checkpoint(copy)).isEqualTo(2);
-            assertThat(engine.durableDecree()).isEqualTo(2);
+            engine.writer().apply(1, List.of(put("a", "1"), put("b", "1")));
+            engine.writer().publish(2, publish(7), List.of(file));
+            assertThat(engine.maintenance().checkpoint(copy)).isEqualTo(2);
+            assertThat(engine.status().durableDecree()).isEqualTo(2);
             digest = digest(engine);
-            engine.apply(3, List.of(put("b", "3")));
-            assertThatThrownBy(() -> engine.checkpoint(copy)).isInstanceOf(EngineException.class);
+            engine.writer().apply(3, List.of(put("b", "3")));
+            assertThatThrownBy(() -> engine.maintenance().checkpoint(copy)).isInstanceOf(EngineException.class);
             assertThat(digest(engine)).isNotEqualTo(digest);
         }
         try (Engine engine = factory().open(copy)) {
-            assertThat(engine.appliedDecree()).isEqualTo(2);
-            assertThat(engine.durableDecree()).isEqualTo(2);
-            assertThat(engine.publishedLoadId()).isEqualTo(7);
+            assertThat(engine.status().appliedDecree()).isEqualTo(2);
+            assertThat(engine.status().durableDecree()).isEqualTo(2);
+            assertThat(engine.status().publishedLoadId()).isEqualTo(7);
             assertThat(digest(engine)).isEqualTo(digest);
-            engine.publish(3, publish(7), List.of(file));
-            engine.apply(4, List.of(put("a", "4")));
+            engine.writer().publish(3, publish(7), List.of(file));
+            engine.writer().apply(4, List.of(put("a", "4")));
             assertThat(get(engine, "a")).isEqualTo("4");
         }
     }
@@ -872,10 +883,10 @@ abstract class EngineContract {
         byte[] expiring = StoredValue.of(100, 0, bytes("v"));
         EngineDigest without;
         try (Engine engine = open()) {
-            engine.apply(1, List.of(new RowChange(bytes("b"), StoredValue.of(0, 0, bytes("v")))));
+            engine.writer().apply(1, List.of(new RowChange(bytes("b"), StoredValue.of(0, 0, bytes("v")))));
             without = digest(engine);
-            engine.apply(2, List.of(new RowChange(bytes("a"), expiring)));
-            try (EngineSnapshot snapshot = engine.snapshot()) {
+            engine.writer().apply(2, List.of(new RowChange(bytes("a"), expiring)));
+            try (EngineSnapshot snapshot = engine.reader().snapshot()) {
                 assertThat(EngineDigest.of(snapshot, 100)).isEqualTo(without);
                 assertThat(EngineDigest.of(snapshot, 99).rows()).isEqualTo(2);
                 assertThat(EngineDigest.of(snapshot, 99)).isNotEqualTo(without);
@@ -917,17 +928,17 @@ abstract class EngineContract {
     }
 
     static @Nullable String get(Engine engine, String key) {
-        return text(engine.get(bytes(key)));
+        return text(engine.reader().get(bytes(key)));
     }
 
     static EngineDigest digest(Engine engine) {
-        try (EngineSnapshot snapshot = engine.snapshot()) {
+        try (EngineSnapshot snapshot = engine.reader().snapshot()) {
             return EngineDigest.of(snapshot, 0);
         }
     }
 
     static SortedMap<String, String> rows(Engine engine) {
-        try (EngineSnapshot snapshot = engine.snapshot()) {
+        try (EngineSnapshot snapshot = engine.reader().snapshot()) {
             return rows(snapshot);
         }
     }

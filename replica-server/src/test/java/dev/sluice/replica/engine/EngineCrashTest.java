@@ -70,8 +70,8 @@ final class EngineCrashTest {
                 assertThat(installed).as(crash).isEqualTo(twin.installed);
                 if (installed) {
                     try (Engine copy = factory.open(directory.resolve("installed"))) {
-                        assertThat(copy.appliedDecree()).as(crash).isEqualTo(6);
-                        assertThat(copy.publishedLoadId()).as(crash).isEqualTo(8);
+                        assertThat(copy.status().appliedDecree()).as(crash).isEqualTo(6);
+                        assertThat(copy.status().publishedLoadId()).as(crash).isEqualTo(8);
                     }
                 }
                 new LocalFileSystem().deleteTree(directory.resolve("checkpoint"));

@@ -189,7 +189,7 @@ final class EnginePropertyTest {
                 case DROP -> {
                     long target = generation(action);
                     boolean isCurrent = target == current;
-                    assertThat(engine.dropGeneration(target)).isEqualTo(!isCurrent);
+                    assertThat(engine.maintenance().dropGeneration(target)).isEqualTo(!isCurrent);
                     if (!isCurrent) {
                         generations.remove(target);
                     }
@@ -199,14 +199,16 @@ final class EnginePropertyTest {
                 case REPLACE_PREPARED -> prepareAndPublish(action, LoadMode.REPLACE);
                 case BEHIND_PREPARED -> prepareAndPublish(action, behindIfAllowed());
                 case FLUSH -> {
-                    assertThat(engine.flush()).isEqualTo(log.size());
+                    assertThat(engine.maintenance().flush()).isEqualTo(log.size());
                     flushed = log.size();
                 }
                 case COMPACT -> {
-                    engine.compact(
-                            action.rows() == 0 ? EngineCompaction.ANY_LEVEL : action.rows(), action.key() % 2 == 0);
+                    engine.compaction()
+                            .compact(
+                                    action.rows() == 0 ? EngineCompaction.ANY_LEVEL : action.rows(),
+                                    action.key() % 2 == 0);
                     compaction = new CompactionMark(compaction.trigger() + 1, log.size());
-                    engine.recordCompaction(compaction);
+                    engine.compaction().recordCompaction(compaction);
                     flushed = log.size();
                 }
                 case CRASH -> {
@@ -219,8 +221,8 @@ final class EnginePropertyTest {
         /** A client writes or deletes some of the load's keys between the preparation and the publish. */
         private void prepareAndPublish(Action action, LoadMode mode) throws IOException {
             Entry load = newLoad(action, mode);
-            engine.preparePublish(Objects.requireNonNull(load.load()), load.staged());
-            flushed = engine.durableDecree();
+            engine.staging().preparePublish(Objects.requireNonNull(load.load()), load.staged());
+            flushed = engine.status().durableDecree();
             Action between = new Action(action.kind(), action.key() + action.key() % 3, action.rows());
             append(new Entry(null, rows(between, action.key() % 2 == 0), List.of()));
             append(load);
@@ -294,18 +296,19 @@ final class EnginePropertyTest {
         private void apply(int decree) {
             Entry entry = log.get(decree - 1);
             if (entry.load() == null) {
-                engine.apply(decree, entry.rows());
+                engine.writer().apply(decree, entry.rows());
             } else {
-                engine.publish(decree, entry.load(), entry.staged());
+                engine.writer().publish(decree, entry.load(), entry.staged());
             }
         }
 
         private void reopen() {
             engine = factory.open(directory.resolve("engine"), allowsBehind);
-            assertThat(engine.appliedDecree()).isBetween(flushed, (long) log.size());
-            assertThat(engine.durableDecree()).isEqualTo(engine.appliedDecree());
-            assertThat(engine.lastCompaction()).isEqualTo(compaction);
-            for (int decree = (int) engine.appliedDecree() + 1; decree <= log.size(); decree++) {
+            assertThat(engine.status().appliedDecree()).isBetween(flushed, (long) log.size());
+            assertThat(engine.status().durableDecree())
+                    .isEqualTo(engine.status().appliedDecree());
+            assertThat(engine.compaction().lastCompaction()).isEqualTo(compaction);
+            for (int decree = (int) engine.status().appliedDecree() + 1; decree <= log.size(); decree++) {
                 apply(decree);
             }
             assertThat(EngineContract.rows(engine)).isEqualTo(model);

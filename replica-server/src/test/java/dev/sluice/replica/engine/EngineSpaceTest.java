@@ -56,7 +56,7 @@ final class EngineSpaceTest {
                 compactUntilAtMost(engine, 3 * LIVE_BYTES / 2);
             }
             assertThat(EngineContract.rows(engine)).hasSize(ROWS);
-            assertThat(engine.findWaste()).isEmpty();
+            assertThat(engine.compaction().findWaste()).isEmpty();
         }
     }
 
@@ -68,11 +68,11 @@ final class EngineSpaceTest {
             List<EngineSnapshot> epochs = new ArrayList<>();
             for (int day = 1; day <= 5; day++) {
                 load(engine, rows(0, ROWS, StoredValue.NEVER));
-                epochs.add(engine.snapshot());
+                epochs.add(engine.reader().snapshot());
             }
-            engine.compact(EngineCompaction.ANY_LEVEL, true);
+            engine.compaction().compact(EngineCompaction.ANY_LEVEL, true);
             assertThat(tableBytes()).isGreaterThan(5 * LIVE_BYTES);
-            assertThat(engine.findWaste())
+            assertThat(engine.compaction().findWaste())
                     .as("while a compaction would gain nothing")
                     .isEmpty();
 
@@ -88,13 +88,13 @@ final class EngineSpaceTest {
         try (Engine engine = open(allowsBehind)) {
             List<RowChange> rows = rows(0, ROWS, EXPIRY);
             load(engine, rows);
-            assertThat(engine.findWaste()).isEmpty();
+            assertThat(engine.compaction().findWaste()).isEmpty();
 
-            engine.removeExpired(rows.stream().map(RowChange::key).toList(), EXPIRY);
+            engine.maintenance().removeExpired(rows.stream().map(RowChange::key).toList(), EXPIRY);
 
             // An engine that allows loads behind keeps the keys.
             compactUntilAtMost(engine, allowsBehind ? LIVE_BYTES / 10 : 0);
-            assertThat(engine.findWaste()).isEmpty();
+            assertThat(engine.compaction().findWaste()).isEmpty();
         }
     }
 
@@ -104,13 +104,17 @@ final class EngineSpaceTest {
         try (Engine engine = open(allowsBehind)) {
             List<RowChange> rows = rows(0, ROWS, StoredValue.NEVER);
             load(engine, rows);
-            engine.apply(
-                    2, rows.stream().map(row -> new RowChange(row.key(), null)).toList());
-            engine.flush();
+            engine.writer()
+                    .apply(
+                            2,
+                            rows.stream()
+                                    .map(row -> new RowChange(row.key(), null))
+                                    .toList());
+            engine.maintenance().flush();
         }
         try (Engine engine = open(allowsBehind)) {
             compactUntilAtMost(engine, allowsBehind ? LIVE_BYTES / 10 : 0);
-            assertThat(engine.findWaste()).isEmpty();
+            assertThat(engine.compaction().findWaste()).isEmpty();
         }
     }
 
@@ -123,10 +127,10 @@ final class EngineSpaceTest {
             random.nextBytes(large);
             rows.add(new RowChange(bytes("z"), StoredValue.of(EXPIRY, 0, large)));
             load(engine, rows);
-            try (EngineSnapshot epoch = engine.snapshot()) {
-                engine.removeExpired(List.of(bytes("z")), EXPIRY);
-                assertThat(engine.findWaste()).isPresent();
-                engine.compact(EngineCompaction.ANY_LEVEL, true);
+            try (EngineSnapshot epoch = engine.reader().snapshot()) {
+                engine.maintenance().removeExpired(List.of(bytes("z")), EXPIRY);
+                assertThat(engine.compaction().findWaste()).isPresent();
+                engine.compaction().compact(EngineCompaction.ANY_LEVEL, true);
                 assertThat(epoch.get(bytes("z"))).isNotNull();
             }
             compactUntilAtMost(engine, 3 * LIVE_BYTES / 2);
@@ -152,14 +156,14 @@ final class EngineSpaceTest {
     @Test
     void filesThatAreAllInLevel0AreCompactedOnce() {
         try (Engine engine = open(false)) {
-            engine.apply(1, rows(0, ROWS, StoredValue.NEVER));
-            engine.flush();
-            engine.apply(2, rows(0, 1, StoredValue.NEVER));
-            engine.flush();
-            assertThat(engine.findWaste()).contains("all 2 files are in level 0");
+            engine.writer().apply(1, rows(0, ROWS, StoredValue.NEVER));
+            engine.maintenance().flush();
+            engine.writer().apply(2, rows(0, 1, StoredValue.NEVER));
+            engine.maintenance().flush();
+            assertThat(engine.compaction().findWaste()).contains("all 2 files are in level 0");
 
-            engine.compact(EngineCompaction.ANY_LEVEL, true);
-            assertThat(engine.findWaste()).isEmpty();
+            engine.compaction().compact(EngineCompaction.ANY_LEVEL, true);
+            assertThat(engine.compaction().findWaste()).isEmpty();
         }
     }
 
@@ -167,9 +171,9 @@ final class EngineSpaceTest {
     void aFewWritesDoNotCauseACompaction() {
         try (Engine engine = open(false)) {
             load(engine, rows(0, ROWS, StoredValue.NEVER));
-            engine.apply(2, rows(0, ROWS / 10, StoredValue.NEVER));
-            engine.flush();
-            assertThat(engine.findWaste()).isEmpty();
+            engine.writer().apply(2, rows(0, ROWS / 10, StoredValue.NEVER));
+            engine.maintenance().flush();
+            assertThat(engine.compaction().findWaste()).isEmpty();
         }
     }
 
@@ -178,14 +182,14 @@ final class EngineSpaceTest {
     void smallFilesOfAscendingKeysAreReportedAndMergedByAnyCompaction(boolean allowsBehind) {
         try (Engine engine = open(allowsBehind)) {
             for (int flush = 0; flush < 60; flush++) {
-                engine.apply(flush + 1, rows(flush * 10, 10, StoredValue.NEVER));
-                engine.flush();
+                engine.writer().apply(flush + 1, rows(flush * 10, 10, StoredValue.NEVER));
+                engine.maintenance().flush();
             }
-            await().until(() -> engine.findWaste().orElse("").contains("files hold only"));
+            await().until(() -> engine.compaction().findWaste().orElse("").contains("files hold only"));
 
-            engine.compact(EngineCompaction.ANY_LEVEL, false);
+            engine.compaction().compact(EngineCompaction.ANY_LEVEL, false);
 
-            assertThat(engine.size().tables()).isLessThanOrEqualTo(2);
+            assertThat(engine.reader().size().tables()).isLessThanOrEqualTo(2);
             assertThat(EngineContract.rows(engine)).hasSize(600);
         }
     }
@@ -207,9 +211,9 @@ final class EngineSpaceTest {
     }
 
     private void load(Engine engine, List<RowChange> rows) {
-        long decree = engine.appliedDecree() + 1;
+        long decree = engine.status().appliedDecree() + 1;
         Path file = Ssts.write(directory.resolve("load-" + decree + ".sst"), rows);
-        engine.publish(decree, EngineContract.publish(decree), List.of(file));
+        engine.writer().publish(decree, EngineContract.publish(decree), List.of(file));
     }
 
     /** Generates rows with incompressible values. */
@@ -227,8 +231,8 @@ final class EngineSpaceTest {
     /** Files of the internal family and RocksDB's own compactions come and go, so this allows for them and waits. */
     private void compactUntilAtMost(Engine engine, long bytes) {
         await().pollDelay(Duration.ZERO).atMost(Duration.ofSeconds(30)).untilAsserted(() -> {
-            if (engine.findWaste().isPresent()) {
-                engine.compact(EngineCompaction.ANY_LEVEL, true);
+            if (engine.compaction().findWaste().isPresent()) {
+                engine.compaction().compact(EngineCompaction.ANY_LEVEL, true);
             }
             assertThat(tableBytes()).isLessThanOrEqualTo(bytes + 8_192);
         });

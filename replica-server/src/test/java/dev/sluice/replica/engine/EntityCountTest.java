@@ -52,10 +52,10 @@ final class EntityCountTest {
         }
         try (RocksEngineFactory factory = new RocksEngineFactory(EngineOptions.DEFAULT);
                 Engine engine = factory.open(directory.resolve("engine"), allowsBehind)) {
-            engine.publish(1, new Publish(1, LoadMode.REPLACE, 1, ""), staged);
+            engine.writer().publish(1, new Publish(1, LoadMode.REPLACE, 1, ""), staged);
 
             long live = (long) entities - (to - from) / step;
-            assertThat(EntityCount.estimate(engine, 1_000)).isCloseTo(live, withinPercentage(5));
+            assertThat(EntityCount.estimate(engine.reader(), 1_000)).isCloseTo(live, withinPercentage(5));
         }
     }
 }

@@ -42,13 +42,14 @@ final class EntityDeletesTest {
         Publish publish = new Publish(1, LoadMode.MERGE, 1, "");
         try (RocksEngineFactory factory = new RocksEngineFactory(EngineOptions.DEFAULT);
                 Engine engine = factory.open(directory.resolve("engine"), false)) {
-            engine.apply(1, 0, rows("early", 1));
-            engine.preparePublish(publish, staged);
-            engine.apply(2, 0, rows("late", count));
-            engine.publish(3, 0, publish, staged);
+            engine.writer().apply(1, 0, rows("early", 1));
+            engine.staging().preparePublish(publish, staged);
+            engine.writer().apply(2, 0, rows("late", count));
+            engine.writer().publish(3, 0, publish, staged);
 
             for (String field : List.of("early0", "late0", "late" + (count - 1))) {
-                assertThat(Stream.of("a", "b", "c").filter(entity -> engine.get(key(entity, field)) != null))
+                assertThat(Stream.of("a", "b", "c")
+                                .filter(entity -> engine.reader().get(key(entity, field)) != null))
                         .as(field)
                         .containsExactly("a", "c");
             }
@@ -71,19 +72,20 @@ final class EntityDeletesTest {
         Publish publish = new Publish(1, LoadMode.MERGE, 1, "");
         try (RocksEngineFactory factory = new RocksEngineFactory(EngineOptions.DEFAULT);
                 Engine engine = factory.open(directory.resolve("engine"), false)) {
-            engine.preparePublish(publish, staged);
-            long prepared = engine.preparationProgress();
+            engine.staging().preparePublish(publish, staged);
+            long prepared = engine.staging().preparationProgress();
             assertThat(prepared).isGreaterThan(loadedRows);
 
-            engine.apply(
-                    1,
-                    0,
-                    IntStream.range(0, 40_000)
-                            .mapToObj(i -> new RowChange(key(writtenEntity, "late" + i), VALUE))
-                            .toList());
-            engine.publish(2, 0, publish, staged);
+            engine.writer()
+                    .apply(
+                            1,
+                            0,
+                            IntStream.range(0, 40_000)
+                                    .mapToObj(i -> new RowChange(key(writtenEntity, "late" + i), VALUE))
+                                    .toList());
+            engine.writer().publish(2, 0, publish, staged);
 
-            assertThat(engine.preparationProgress() - prepared).isLessThan(rowsMax);
+            assertThat(engine.staging().preparationProgress() - prepared).isLessThan(rowsMax);
         }
     }
 
@@ -102,16 +104,16 @@ final class EntityDeletesTest {
         for (boolean prepares : List.of(false, true)) {
             try (RocksEngineFactory factory = new RocksEngineFactory(EngineOptions.DEFAULT);
                     Engine engine = factory.open(directory.resolve("engine" + prepares), true)) {
-                engine.publish(1, new Publish(1, mode, 1, "").keepingEntitiesDeleted(), delete);
-                engine.compact(EngineCompaction.ANY_LEVEL, true);
+                engine.writer().publish(1, new Publish(1, mode, 1, "").keepingEntitiesDeleted(), delete);
+                engine.compaction().compact(EngineCompaction.ANY_LEVEL, true);
                 if (prepares) {
-                    engine.preparePublish(behind, older);
+                    engine.staging().preparePublish(behind, older);
                 }
-                engine.apply(2, writesPlainValue ? List.of(new RowChange(key("b", ""), VALUE)) : List.of());
-                engine.publish(3, behind, older);
+                engine.writer().apply(2, writesPlainValue ? List.of(new RowChange(key("b", ""), VALUE)) : List.of());
+                engine.writer().publish(3, behind, older);
 
-                assertThat(engine.get(key("b", "email"))).isEqualTo(staysDeleted ? null : VALUE);
-                assertThat(engine.get(key("b", ""))).isEqualTo(writesPlainValue ? VALUE : null);
+                assertThat(engine.reader().get(key("b", "email"))).isEqualTo(staysDeleted ? null : VALUE);
+                assertThat(engine.reader().get(key("b", ""))).isEqualTo(writesPlainValue ? VALUE : null);
             }
         }
     }
@@ -124,11 +126,15 @@ final class EntityDeletesTest {
         Publish behind = new Publish(2, LoadMode.BEHIND, 2, "");
         try (RocksEngineFactory factory = new RocksEngineFactory(EngineOptions.DEFAULT);
                 Engine engine = factory.open(directory.resolve("engine"), true)) {
-            engine.publish(1, new Publish(1, LoadMode.MERGE, 1, ""), set("delete", key("b", ""), Tombstone.ofEntity()));
-            engine.preparePublish(isFormat10 ? behind : behind.keepingEntitiesDeleted(), older);
-            engine.publish(2, isFormat10 ? behind.keepingEntitiesDeleted() : behind, older);
+            engine.writer()
+                    .publish(
+                            1,
+                            new Publish(1, LoadMode.MERGE, 1, ""),
+                            set("delete", key("b", ""), Tombstone.ofEntity()));
+            engine.staging().preparePublish(isFormat10 ? behind : behind.keepingEntitiesDeleted(), older);
+            engine.writer().publish(2, isFormat10 ? behind.keepingEntitiesDeleted() : behind, older);
 
-            assertThat(engine.get(key("b", "email"))).isEqualTo(isFormat10 ? null : VALUE);
+            assertThat(engine.reader().get(key("b", "email"))).isEqualTo(isFormat10 ? null : VALUE);
         }
     }
 

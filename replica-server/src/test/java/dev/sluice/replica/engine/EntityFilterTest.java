@@ -108,8 +108,8 @@ final class EntityFilterTest {
         for (int number = 0; number < Math.pow(steps.length, length); number++) {
             snapshots.forEach(EngineSnapshot::close);
             snapshots.clear();
-            engine.generations().forEach(each -> engine.dropGeneration(each.id()));
-            engine.markHistory(engine.appliedDecree() + 1, ++nowMs, new HistoryMark(true, 1, 0, 0));
+            engine.status().generations().forEach(each -> engine.maintenance().dropGeneration(each.id()));
+            engine.writer().markHistory(engine.status().appliedDecree() + 1, ++nowMs, new HistoryMark(true, 1, 0, 0));
             publish(LoadMode.REPLACE, List.of(base));
             long loadedMs = nowMs;
             write(newRow(), newRow());
@@ -117,7 +117,7 @@ final class EntityFilterTest {
             List<Step> history = new ArrayList<>();
             for (int rest = number; history.size() < length; rest /= steps.length) {
                 history.add(steps[rest % steps.length]);
-                snapshots.add(engine.snapshot());
+                snapshots.add(engine.reader().snapshot());
                 perform(steps[rest % steps.length], more, loadedMs);
                 assertHidesNothing(history);
                 build(buildSteps);
@@ -136,12 +136,12 @@ final class EntityFilterTest {
     @ParameterizedTest
     @EnumSource(Step.class)
     void aRestartAfterACompactionNeedsNoScan(Step step) throws IOException {
-        engine.markHistory(1, ++nowMs, new HistoryMark(true, 1, 0, 0));
+        engine.writer().markHistory(1, ++nowMs, new HistoryMark(true, 1, 0, 0));
         loadAndCompact();
         perform(step, table(LOADED, LOADED), ++nowMs);
         for (int restart = 0; restart < 2; restart++) {
             write(newRow());
-            engine.flush();
+            engine.maintenance().flush();
             reopen();
             write(newRow());
             build(1);
@@ -160,10 +160,10 @@ final class EntityFilterTest {
         long bytes = factory.filterMemory().used();
         for (int restart = 0; restart < 4; restart++) {
             write(largeRow());
-            engine.flush();
-            engine.compact(EngineCompaction.ANY_LEVEL, true);
+            engine.maintenance().flush();
+            engine.compaction().compact(EngineCompaction.ANY_LEVEL, true);
             write(newRow());
-            engine.flush();
+            engine.maintenance().flush();
             reopen();
             build(Integer.MAX_VALUE);
             assertThat(factory.filterMemory().used()).isEqualTo(bytes);
@@ -177,7 +177,7 @@ final class EntityFilterTest {
         loadAndCompact();
         reopen();
         write(newRow());
-        engine.compact(EngineCompaction.ANY_LEVEL, true);
+        engine.compaction().compact(EngineCompaction.ANY_LEVEL, true);
         reopen();
         build(Integer.MAX_VALUE);
         assertHidesNothing("outdated");
@@ -187,7 +187,7 @@ final class EntityFilterTest {
     void aCrashRevivesNoRowThatTheSavedFilterLacks() {
         RowChange deleted = newRow();
         publish(LoadMode.REPLACE, List.of(Ssts.write(newPath(), List.of(deleted, largeRow()))));
-        engine.flush();
+        engine.maintenance().flush();
         write(new RowChange(deleted.key(), null));
         readMissing();
         build(Integer.MAX_VALUE);
@@ -216,7 +216,7 @@ final class EntityFilterTest {
         Path saved = loadAndCompact();
         publish(LoadMode.REPLACE, newFile());
         assertThat(saved).exists();
-        engine.dropGeneration(1);
+        engine.maintenance().dropGeneration(1);
         assertThat(saved).doesNotExist();
         Files.createFile(saved);
         reopen();
@@ -228,8 +228,8 @@ final class EntityFilterTest {
         publish(LoadMode.REPLACE, List.of(table(0, LOADED)));
         build(Integer.MAX_VALUE);
         write(largeRow());
-        engine.flush();
-        assertThat(engine.findWaste()).isPresent();
+        engine.maintenance().flush();
+        assertThat(engine.compaction().findWaste()).isPresent();
         reopen();
         build(Integer.MAX_VALUE);
         assertThat(falsePositives()).isLessThan(0.05);
@@ -241,7 +241,7 @@ final class EntityFilterTest {
         publish(LoadMode.REPLACE, List.of(table(0, LOADED)));
         build(Integer.MAX_VALUE);
         write(largeRow());
-        engine.compact(EngineCompaction.ANY_LEVEL, true);
+        engine.compaction().compact(EngineCompaction.ANY_LEVEL, true);
         return home.resolve("entity-filter-1");
     }
 
@@ -261,22 +261,23 @@ final class EntityFilterTest {
             case MERGE_WITH_STORED_FILTER -> publish(LoadMode.MERGE, List.of(table));
             case BEHIND -> publish(LoadMode.BEHIND, newFile());
             case REPLACE_KEEPING_WRITES, ROLLBACK_KEEPING_WRITES -> {
-                engine.markHistory(
-                        engine.appliedDecree() + 1,
-                        ++nowMs,
-                        new HistoryMark(true, 0, engine.publishedLoadId() + 1, loadedMs));
+                engine.writer()
+                        .markHistory(
+                                engine.status().appliedDecree() + 1,
+                                ++nowMs,
+                                new HistoryMark(true, 0, engine.status().publishedLoadId() + 1, loadedMs));
                 if (step == Step.REPLACE_KEEPING_WRITES) {
                     publish(LoadMode.REPLACE, newFile());
                 } else {
                     publish(LoadMode.ROLLBACK, List.of());
                 }
             }
-            case FLUSH -> engine.flush();
-            case COMPACT -> engine.compact(EngineCompaction.ANY_LEVEL, true);
+            case FLUSH -> engine.maintenance().flush();
+            case COMPACT -> engine.compaction().compact(EngineCompaction.ANY_LEVEL, true);
             case CRASH -> reopen();
             case LEARN -> {
                 home = newPath();
-                engine.checkpoint(home);
+                engine.maintenance().checkpoint(home);
                 reopen();
             }
         }
@@ -287,16 +288,16 @@ final class EntityFilterTest {
         publish(LoadMode.REPLACE, List.of(table(0, 40_000)));
         build(Integer.MAX_VALUE);
         List<byte[]> excluded = missingKeys()
-                .filter(key -> !engine.entityFilter().mayContain(key))
+                .filter(key -> !engine.reader().entityFilter().mayContain(key))
                 .toList();
         long cached = factory.blockCacheBytesUsed();
-        try (EngineSnapshot snapshot = engine.snapshot()) {
+        try (EngineSnapshot snapshot = engine.reader().snapshot()) {
             snapshot.getAll(excluded, value -> assertThat(value).isNull());
             for (byte[] key : excluded) {
                 snapshot.prefetch(key);
                 assertThat(snapshot.get(key)).isNull();
-                assertThat(engine.get(key)).isNull();
-                assertThat(engine.getFromMemory(key)).isNull();
+                assertThat(engine.reader().get(key)).isNull();
+                assertThat(engine.reader().getFromMemory(key)).isNull();
             }
         }
         assertThat(factory.blockCacheBytesUsed()).isEqualTo(cached);
@@ -326,11 +327,11 @@ final class EntityFilterTest {
             for (int i = 0; i < 25_000; i++) {
                 RowChange row = newRow();
                 write(row);
-                assertThat(engine.get(row.key())).isNotNull();
+                assertThat(engine.reader().get(row.key())).isNotNull();
             }
         });
         while (!writer.isDone()) {
-            engine.buildEntityFilter(() -> false);
+            engine.maintenance().buildEntityFilter(() -> false);
             Thread.onSpinWait();
         }
         writer.join();
@@ -402,12 +403,12 @@ final class EntityFilterTest {
         assertThatThrownBy(() -> checkRows(file)).hasMessageContaining("is missing from the file's entity filter");
         publish(LoadMode.REPLACE, List.of(file));
         build(Integer.MAX_VALUE);
-        snapshots.add(engine.snapshot());
+        snapshots.add(engine.reader().snapshot());
         assertThatThrownBy(() -> EngineDigest.of(snapshots.get(0), 0)).hasMessageContaining("hides the row");
         scrub();
         assertHidesNothing("scrubbed");
         reopen();
-        assertThat(engine.isEntityFilterDue()).isFalse();
+        assertThat(engine.maintenance().isEntityFilterDue()).isFalse();
 
         Path intact = table(0, LOADED);
         checkRows(intact);
@@ -448,12 +449,12 @@ final class EntityFilterTest {
     }
 
     private void scrub() {
-        engine.storedFiles().forEach(file -> engine.verify(file.path()));
+        engine.maintenance().storedFiles().forEach(file -> engine.maintenance().verify(file.path()));
     }
 
     private void assertHidesNothing(Object history) {
-        try (EngineSnapshot now = engine.snapshot()) {
-            assertThat(hiddenEntities(now, engine.entityFilter()))
+        try (EngineSnapshot now = engine.reader().snapshot()) {
+            assertThat(hiddenEntities(now, engine.reader().entityFilter()))
                     .as("%s", history)
                     .isEmpty();
         }
@@ -479,8 +480,8 @@ final class EntityFilterTest {
     }
 
     private void build(int steps) {
-        for (int i = 0; i < steps && engine.isEntityFilterDue(); i++) {
-            engine.buildEntityFilter(() -> steps == 1);
+        for (int i = 0; i < steps && engine.maintenance().isEntityFilterDue(); i++) {
+            engine.maintenance().buildEntityFilter(() -> steps == 1);
         }
     }
 
@@ -491,13 +492,13 @@ final class EntityFilterTest {
 
     private double falsePositives() {
         return missingKeys()
-                .mapToInt(key -> engine.entityFilter().mayContain(key) ? 1 : 0)
+                .mapToInt(key -> engine.reader().entityFilter().mayContain(key) ? 1 : 0)
                 .average()
                 .orElseThrow();
     }
 
     private void readMissing() {
-        missingKeys().limit(1_000).forEach(engine::get);
+        missingKeys().limit(1_000).forEach(engine.reader()::get);
     }
 
     private Path table(int first, int entities) throws IOException {
@@ -534,13 +535,15 @@ final class EntityFilterTest {
     }
 
     private void write(RowChange... rows) {
-        engine.apply(engine.appliedDecree() + 1, ++nowMs, List.of(rows));
+        engine.writer().apply(engine.status().appliedDecree() + 1, ++nowMs, List.of(rows));
     }
 
     private void publish(LoadMode mode, List<Path> files) {
-        long loadId = engine.publishedLoadId() + 1;
-        String target = Long.toString(engine.generations().get(0).id());
-        engine.publish(engine.appliedDecree() + 1, ++nowMs, new Publish(loadId, mode, loadId, target), files);
+        long loadId = engine.status().publishedLoadId() + 1;
+        String target = Long.toString(engine.status().generations().get(0).id());
+        engine.writer()
+                .publish(
+                        engine.status().appliedDecree() + 1, ++nowMs, new Publish(loadId, mode, loadId, target), files);
     }
 
     private void reopen() {

@@ -90,31 +90,33 @@ final class EntityWriteTest {
         mark(1);
         Publish publish = new Publish(1, mode, 1, "").keepingLedger();
 
-        engine.preparePublish(publish, staged);
-        engine.publish(engine.appliedDecree() + 1, NOW_MS, publish, staged);
+        engine.staging().preparePublish(publish, staged);
+        engine.writer().publish(engine.status().appliedDecree() + 1, NOW_MS, publish, staged);
 
         List<String> stored = new ArrayList<>();
-        try (EngineSnapshot snapshot = engine.snapshot();
+        try (EngineSnapshot snapshot = engine.reader().snapshot();
                 EngineSnapshot.Cursor rows = snapshot.cursor()) {
             for (rows.seek(new byte[0]); rows.isValid(); rows.next()) {
                 stored.add(new String(StoredValue.userData(rows.value()), UTF_8));
             }
         }
         assertThat(stored).containsExactly("loaded", "written");
-        assertThat(engine.firstExpiry()).as("no scan for expired rows is due").isEqualTo(TableMetadata.NO_EXPIRY);
+        assertThat(engine.maintenance().firstExpiry())
+                .as("no scan for expired rows is due")
+                .isEqualTo(TableMetadata.NO_EXPIRY);
     }
 
     @Test
     void guardedWritesSurviveARestart() throws InterruptedException {
         write(List.of(operation(EntityOperationType.DELETE, "absent")));
-        engine.flush();
+        engine.maintenance().flush();
         engine.close();
         assertThat(engine.awaitClosed(20_000)).isTrue();
 
         engine = factory.open(directory.resolve("engine"), false);
 
-        assertThat(engine.guardedWrites().areServed()).isTrue();
-        assertThat(engine.lastWriteMs()).isEqualTo(NOW_MS);
+        assertThat(engine.status().guardedWrites().areServed()).isTrue();
+        assertThat(engine.status().lastWriteMs()).isEqualTo(NOW_MS);
     }
 
     @Test
@@ -177,26 +179,32 @@ final class EntityWriteTest {
                 operation(EntityOperationType.SET_FIELDS, "expiring", "field", "v"),
                 operation(EntityOperationType.EXPIRE, "expiring").setNumber(NOW_MS + 5_000)));
         mark(1);
-        engine.publish(
-                engine.appliedDecree() + 1, NOW_MS, new Publish(1, LoadMode.REPLACE, 1, "").keepingLedger(), List.of());
+        engine.writer()
+                .publish(
+                        engine.status().appliedDecree() + 1,
+                        NOW_MS,
+                        new Publish(1, LoadMode.REPLACE, 1, "").keepingLedger(),
+                        List.of());
 
         assertThat(write(List.of(
                         operation(EntityOperationType.READ, "hash"), operation(EntityOperationType.READ, "expiring"))))
                 .flatMap(EntityOperationResult::getRows)
                 .map(KeyValue::getExpireTsSeconds)
                 .containsExactly(StoredValue.NEVER, StoredValue.expiryNow(NOW_MS) + 6);
-        assertThat(engine.firstExpiry()).isEqualTo(StoredValue.expiryNow(NOW_MS) + 6);
+        assertThat(engine.maintenance().firstExpiry()).isEqualTo(StoredValue.expiryNow(NOW_MS) + 6);
     }
 
     @Test
     void inFormat10NoExpiryFreezesALoadedRowOrEscapesTheDefaultTtl() {
         format10 = new Format10Expiry(History.ALWAYS);
         defaultTtl = 100;
-        engine.apply(
-                2,
-                NOW_MS,
-                List.of(new RowChange(
-                        StoredKey.of(bytes("loaded"), bytes("")), StoredValue.of(StoredValue.NEVER, 0, bytes("v")))));
+        engine.writer()
+                .apply(
+                        2,
+                        NOW_MS,
+                        List.of(new RowChange(
+                                StoredKey.of(bytes("loaded"), bytes("")),
+                                StoredValue.of(StoredValue.NEVER, 0, bytes("v")))));
 
         List<EntityOperationResult> results = write(List.of(
                 operation(EntityOperationType.EXPIRE, "loaded").setNumber(NOW_MS + 1),
@@ -214,8 +222,11 @@ final class EntityWriteTest {
     }
 
     private void mark(long pinLoadId) {
-        engine.markHistory(
-                engine.appliedDecree() + 1, NOW_MS - 10, new HistoryMark(true, 0, pinLoadId, NOW_MS).keepingLedger());
+        engine.writer()
+                .markHistory(
+                        engine.status().appliedDecree() + 1,
+                        NOW_MS - 10,
+                        new HistoryMark(true, 0, pinLoadId, NOW_MS).keepingLedger());
     }
 
     private List<EntityOperationResult> write(List<EntityOperation> operations) {
@@ -224,8 +235,8 @@ final class EntityWriteTest {
                 new TableValueCodec(ValueFormat.V1, defaultTtl),
                 ExpiryRules.of(format10, FormatVersions.NEWEST, defaultTtlMode),
                 bytes -> {});
-        write.evaluateEarly(engine, NOW_MS);
-        engine.apply(engine.appliedDecree() + 1, NOW_MS, write.accept());
+        write.evaluateEarly(engine.reader(), NOW_MS);
+        engine.writer().apply(engine.status().appliedDecree() + 1, NOW_MS, write.accept());
         return write.results();
     }
 

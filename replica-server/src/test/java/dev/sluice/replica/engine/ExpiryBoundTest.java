@@ -65,43 +65,43 @@ class ExpiryBoundTest {
     void anUnknownBoundDoesNotHideTheExpiryOfLaterWrites() throws IOException {
         publish(LoadMode.REPLACE, build(StoredValue.NEVER));
         publish(LoadMode.ROLLBACK, List.of());
-        assertThat(engine.firstKnownExpiry()).isEqualTo(NO_EXPIRY);
+        assertThat(engine.maintenance().firstKnownExpiry()).isEqualTo(NO_EXPIRY);
 
         write(300);
 
-        assertThat(engine.firstExpiry()).isEqualTo(UNKNOWN_EXPIRY);
-        assertThat(engine.firstKnownExpiry()).isEqualTo(300);
+        assertThat(engine.maintenance().firstExpiry()).isEqualTo(UNKNOWN_EXPIRY);
+        assertThat(engine.maintenance().firstKnownExpiry()).isEqualTo(300);
     }
 
     @Test
     void aScanRaisesItOnlyToWhatWasWrittenMeanwhile() {
         write(100);
-        assertThat(engine.endExpiryScan(NO_EXPIRY))
+        assertThat(engine.maintenance().endExpiryScan(NO_EXPIRY))
                 .as("the scan began on another engine")
                 .isFalse();
 
-        engine.beginExpiryScan();
+        engine.maintenance().beginExpiryScan();
         write(300);
 
-        assertThat(engine.endExpiryScan(400)).isTrue();
+        assertThat(engine.maintenance().endExpiryScan(400)).isTrue();
         assertDurableBound(300);
     }
 
     private void assertDurableBound(long expected) {
-        assertThat(engine.firstExpiry()).isEqualTo(expected);
-        engine.flush();
+        assertThat(engine.maintenance().firstExpiry()).isEqualTo(expected);
+        engine.maintenance().flush();
         engine.close();
         open();
-        assertThat(engine.firstExpiry()).isEqualTo(expected);
+        assertThat(engine.maintenance().firstExpiry()).isEqualTo(expected);
     }
 
     private void write(int expiry) {
-        engine.apply(engine.appliedDecree() + 1, List.of(new RowChange(KEY, value(expiry))));
+        engine.writer().apply(engine.status().appliedDecree() + 1, List.of(new RowChange(KEY, value(expiry))));
     }
 
     private void publish(LoadMode mode, List<Path> files) {
-        long decree = engine.appliedDecree() + 1;
-        engine.publish(decree, new Publish(decree, mode, decree, "0"), files);
+        long decree = engine.status().appliedDecree() + 1;
+        engine.writer().publish(decree, new Publish(decree, mode, decree, "0"), files);
     }
 
     private List<Path> build(int expiry) throws IOException {

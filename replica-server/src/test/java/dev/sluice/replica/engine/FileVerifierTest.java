@@ -55,14 +55,14 @@ class FileVerifierTest {
     @Test
     void intactAndObsoleteFilesPassWithoutUsingTheBlockCache() {
         writeAndFlush();
-        List<StoredFile> before = engine.storedFiles();
+        List<StoredFile> before = engine.maintenance().storedFiles();
         long cached = factory.blockCacheBytesUsed();
         verifyAll();
         assertThat(factory.blockCacheBytesUsed()).isEqualTo(cached);
 
-        engine.compact(EngineCompaction.ANY_LEVEL, true);
+        engine.compaction().compact(EngineCompaction.ANY_LEVEL, true);
         await().until(() -> before.stream().anyMatch(file -> !Files.exists(file.path())));
-        before.forEach(file -> engine.verify(file.path()));
+        before.forEach(file -> engine.maintenance().verify(file.path()));
     }
 
     @Test
@@ -74,8 +74,8 @@ class FileVerifierTest {
                 // quickly.
                 byte[] key = new byte[20_000];
                 key[2] = (byte) (i % 2);
-                engine.apply(engine.appliedDecree() + 1, List.of(new RowChange(key, new byte[12])));
-                engine.flush();
+                engine.writer().apply(engine.status().appliedDecree() + 1, List.of(new RowChange(key, new byte[12])));
+                engine.maintenance().flush();
             }
         });
         try {
@@ -131,7 +131,7 @@ class FileVerifierTest {
     @Test
     void corruptionThatABackgroundCompactionFindsIsReported() throws IOException {
         flip(largest(".sst"));
-        assertThat(engine.findBackgroundDamage()).isEmpty();
+        assertThat(engine.maintenance().findBackgroundDamage()).isEmpty();
         for (int files = 2; files < RocksSettings.LEVEL0_COMPACTION_FILES; files++) {
             writeAndFlush();
         }
@@ -141,7 +141,7 @@ class FileVerifierTest {
             // This flush starts the compaction, which may fail before the flush returns.
             assertThat(e.kind()).isEqualTo(EngineException.Kind.DAMAGE);
         }
-        await().until(() -> engine.findBackgroundDamage().isPresent());
+        await().until(() -> engine.maintenance().findBackgroundDamage().isPresent());
     }
 
     private void offerToLearner() throws IOException {
@@ -150,11 +150,16 @@ class FileVerifierTest {
 
     private void offer(LearnerCheckpointStore.Verification verification) throws IOException {
         new LearnerCheckpointStore(new LocalFileSystem(), new VirtualTime())
-                .create(new Gpid(1, 0), new HostPort("127.0.0.1", 1), engine, directory.resolve("shelf"), verification);
+                .create(
+                        new Gpid(1, 0),
+                        new HostPort("127.0.0.1", 1),
+                        engine.maintenance(),
+                        directory.resolve("shelf"),
+                        verification);
     }
 
     private void verifyAll() {
-        engine.storedFiles().forEach(file -> engine.verify(file.path()));
+        engine.maintenance().storedFiles().forEach(file -> engine.maintenance().verify(file.path()));
     }
 
     private static void assertDamage(ThrowingCallable work) {
@@ -170,8 +175,8 @@ class FileVerifierTest {
             random.nextBytes(value);
             rows.add(new RowChange(new byte[] {0, 1, (byte) i}, value));
         }
-        engine.apply(engine.appliedDecree() + 1, rows);
-        engine.flush();
+        engine.writer().apply(engine.status().appliedDecree() + 1, rows);
+        engine.maintenance().flush();
     }
 
     private Path largest(String kind) throws IOException {

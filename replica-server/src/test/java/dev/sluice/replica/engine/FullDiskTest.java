@@ -54,7 +54,8 @@ class FullDiskTest {
             Files.write(
                     others, new byte[Math.toIntExact(Files.getFileStore(disk()).getUsableSpace() - (64 << 10))]);
             engines.forEach(FullDiskTest::write);
-            engines.forEach(engine -> assertThatThrownBy(engine::flush).hasMessageContaining("No space left"));
+            engines.forEach(
+                    engine -> assertThatThrownBy(engine.maintenance()::flush).hasMessageContaining("No space left"));
 
             Files.delete(others);
             List<Engine> failing = new ArrayList<>(engines);
@@ -74,13 +75,13 @@ class FullDiskTest {
         for (int row = 1; row <= ROWS; row++) {
             byte[] value = new byte[10_000];
             random.nextBytes(value);
-            engine.apply(row, List.of(new RowChange(("key" + row).getBytes(StandardCharsets.UTF_8), value)));
+            engine.writer().apply(row, List.of(new RowChange(("key" + row).getBytes(StandardCharsets.UTF_8), value)));
         }
     }
 
     private static boolean flushes(Engine engine) {
         try {
-            return engine.flush() == ROWS;
+            return engine.maintenance().flush() == ROWS;
         } catch (EngineException e) {
             return false;
         }

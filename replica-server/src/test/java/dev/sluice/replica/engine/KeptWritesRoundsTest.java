@@ -78,7 +78,7 @@ final class KeptWritesRoundsTest {
                     List<Path> staged = publish.mode() == LoadMode.ROLLBACK ? List.of() : writeSet(loadId);
                     for (int round = 0; round < 3; round++) {
                         replay(secondary);
-                        secondary.preparePublish(publish, staged);
+                        secondary.staging().preparePublish(publish, staged);
                         write(primary);
                     }
                     append(primary, publish, staged);
@@ -107,7 +107,7 @@ final class KeptWritesRoundsTest {
     }
 
     private Publish pin(Engine primary, long loadId, long asOfMs) {
-        long target = primary.generations().stream()
+        long target = primary.status().generations().stream()
                 .filter(each -> !each.isCurrent())
                 .mapToLong(GenerationInfo::id)
                 .max()
@@ -115,7 +115,8 @@ final class KeptWritesRoundsTest {
         LoadMode mode =
                 List.of(LoadMode.REPLACE, LoadMode.MERGE, LoadMode.ROLLBACK).get(random.nextInt(target < 0 ? 2 : 3));
         long fromMs = mode == LoadMode.ROLLBACK
-                ? RollbackCheck.of(primary, target, FormatVersions.NEWEST).keepFromMs()
+                ? RollbackCheck.of(primary.status(), target, FormatVersions.NEWEST)
+                        .keepFromMs()
                 : asOfMs;
         append(primary, new HistoryMark(true, 0, loadId, fromMs).keepingLedger(), List.of());
         return new Publish(loadId, mode, loadId, Long.toString(target)).keepingLedger();
@@ -170,7 +171,7 @@ final class KeptWritesRoundsTest {
                 new TableValueCodec(ValueFormat.V1, 0),
                 new ExpiryRules(null, true, DefaultTtlMode.NEW_KEYS),
                 bytes -> {});
-        write.evaluateEarly(primary, nowMs);
+        write.evaluateEarly(primary.reader(), nowMs);
         append(primary, new Rows(write.accept()), List.of());
     }
 
@@ -198,20 +199,20 @@ final class KeptWritesRoundsTest {
     }
 
     private void replay(Engine engine) {
-        for (long decree = engine.appliedDecree() + 1; decree <= log.size(); decree++) {
+        for (long decree = engine.status().appliedDecree() + 1; decree <= log.size(); decree++) {
             Logged next = log.get((int) decree - 1);
             if (next.change() instanceof Publish publish) {
-                engine.publish(decree, next.timeMs(), publish, next.staged());
+                engine.writer().publish(decree, next.timeMs(), publish, next.staged());
             } else if (next.change() instanceof HistoryMark mark) {
-                engine.markHistory(decree, next.timeMs(), mark);
+                engine.writer().markHistory(decree, next.timeMs(), mark);
             } else if (next.change() instanceof Rows rows) {
-                engine.apply(decree, next.timeMs(), rows.rows());
+                engine.writer().apply(decree, next.timeMs(), rows.rows());
             }
         }
     }
 
     private EngineDigest digest(Engine engine) {
-        try (EngineSnapshot snapshot = engine.snapshot()) {
+        try (EngineSnapshot snapshot = engine.reader().snapshot()) {
             return EngineDigest.of(snapshot, StoredValue.expiryNow(nowMs));
         }
     }

@@ -88,13 +88,13 @@ class LargeTableTest {
         for (int step : List.of(23, 29)) {
             version++;
             for (int entity = 0; entity < ENTITIES; entity += step) {
-                engine.apply(engine.appliedDecree() + 1, change(entity));
+                engine.writer().apply(engine.status().appliedDecree() + 1, change(entity));
             }
-            engine.flush();
+            engine.maintenance().flush();
         }
         assertCheapReads("merged and written");
 
-        engine.compact(EngineCompaction.ANY_LEVEL, true);
+        engine.compaction().compact(EngineCompaction.ANY_LEVEL, true);
         assertCheapReads("compacted");
         assertSmall();
     }
@@ -103,7 +103,7 @@ class LargeTableTest {
     void filesWithUnpartitionedFilters() throws Exception {
         publish(LoadMode.REPLACE, writeWithRocksDb(16 << 10));
         assertCheapReads("unpartitioned");
-        assertThat(engine.findWaste()).isEmpty();
+        assertThat(engine.compaction().findWaste()).isEmpty();
 
         publish(LoadMode.MERGE, writeWithRocksDb(16 << 10));
         assertCheapReads("unpartitioned, merged");
@@ -116,25 +116,28 @@ class LargeTableTest {
     @Test
     void anIndexThatExceedsTheCacheIsRewritten() throws Exception {
         publish(LoadMode.REPLACE, writeWithRocksDb(1 << 10));
-        assertThat(engine.findWaste().orElseThrow()).contains("do not fit in the block cache");
+        assertThat(engine.compaction().findWaste().orElseThrow()).contains("do not fit in the block cache");
 
-        engine.compact(EngineCompaction.ANY_LEVEL, true);
+        engine.compaction().compact(EngineCompaction.ANY_LEVEL, true);
 
-        assertThat(engine.findWaste()).isEmpty();
+        assertThat(engine.compaction().findWaste()).isEmpty();
         assertCheapReads("rewritten");
     }
 
     private void assertSmall() {
-        long bytes = engine.storedFiles().stream().mapToLong(StoredFile::bytes).sum() / ENTITIES;
+        long bytes = engine.maintenance().storedFiles().stream()
+                        .mapToLong(StoredFile::bytes)
+                        .sum()
+                / ENTITIES;
         LOG.info("{} stored bytes per entity", bytes);
         assertThat(bytes).isLessThanOrEqualTo(3 * PARQUET_BYTES_PER_ENTITY);
     }
 
     private void assertCheapReads(String state) throws IOException {
-        try (EngineSnapshot snapshot = engine.snapshot()) {
+        try (EngineSnapshot snapshot = engine.reader().snapshot()) {
             assertCheap(state + ", one field", entity -> {
                 RowChange row = rows(entity).get(entity % FIELDS.size());
-                assertThat(engine.get(row.key())).isEqualTo(row.value());
+                assertThat(engine.reader().get(row.key())).isEqualTo(row.value());
             });
             assertCheap(state + ", two fields", entity -> {
                 List<RowChange> rows = rows(entity);
@@ -147,7 +150,7 @@ class LargeTableTest {
                     state + ", all fields",
                     entity -> assertThat(count(snapshot, id(entity, 0))).isEqualTo(FIELDS.size()));
             assertCheap(state + ", missing", entity -> {
-                assertThat(engine.get(StoredKey.of(id(entity, 1), FIELDS.get(3))))
+                assertThat(engine.reader().get(StoredKey.of(id(entity, 1), FIELDS.get(3))))
                         .isNull();
                 assertThat(count(snapshot, id(entity, 1))).isZero();
             });
@@ -180,8 +183,9 @@ class LargeTableTest {
     }
 
     private void publish(LoadMode mode, List<Path> files) {
-        engine.publish(engine.appliedDecree() + 1, new Publish(version, mode, version, "digest"), files);
-        engine.flush();
+        engine.writer()
+                .publish(engine.status().appliedDecree() + 1, new Publish(version, mode, version, "digest"), files);
+        engine.maintenance().flush();
     }
 
     private List<Path> build(int step) throws IOException {

@@ -89,7 +89,8 @@ final class NewerDataTest {
                     true,
                     0,
                     2,
-                    RollbackCheck.of(run.primary, 0, FormatVersions.NEWEST).keepFromMs());
+                    RollbackCheck.of(run.primary.status(), 0, FormatVersions.NEWEST)
+                            .keepFromMs());
             run.oracle.rollBack(0, true);
             run.publish(new Publish(2, LoadMode.ROLLBACK, 2, "0").keepingLedger(), List.of());
 
@@ -117,7 +118,8 @@ final class NewerDataTest {
                     true,
                     0,
                     2,
-                    RollbackCheck.of(run.primary, 0, FormatVersions.NEWEST).keepFromMs());
+                    RollbackCheck.of(run.primary.status(), 0, FormatVersions.NEWEST)
+                            .keepFromMs());
             run.publish(new Publish(2, LoadMode.ROLLBACK, 2, "0").keepingLedger(), List.of());
 
             assertThat(run.liveRows(run.primary)).isEqualTo(before);
@@ -217,8 +219,8 @@ final class NewerDataTest {
                 // Sometimes earlier than the last, as after a failover.
                 long timeMs = clockMs + random.nextInt(-500, 2_000);
                 clockMs = Math.max(clockMs, timeMs);
-                long recordedMs = primary.history().isRecording()
-                        ? Math.max(timeMs, primary.history().clockMs())
+                long recordedMs = primary.status().history().isRecording()
+                        ? Math.max(timeMs, primary.status().history().clockMs())
                         : 0;
                 steps.add("at " + recordedMs + ": " + values);
                 List<RowChange> rows = new ArrayList<>();
@@ -277,7 +279,7 @@ final class NewerDataTest {
             List<Path> staged = writeSet(loadId, rows);
             long asOf = NewerDataOracle.NO_TIME;
             if (mode != LoadMode.BEHIND && random.nextInt(4) > 0) {
-                asOf = random.nextLong(primary.history().sinceMs(), clockMs + 2);
+                asOf = random.nextLong(primary.status().history().sinceMs(), clockMs + 2);
                 mark(true, 0, loadId, asOf);
             }
             stage(publish, staged, true);
@@ -309,15 +311,15 @@ final class NewerDataTest {
         private void rollBack() throws InterruptedException {
             int age = random.nextInt(3) > 0 ? 1 : random.nextInt(1, generations.size());
             long target = generations.get(age);
-            RollbackCheck check = RollbackCheck.of(primary, target, FormatVersions.NEWEST);
-            assertThat(RollbackCheck.of(engine, target, FormatVersions.NEWEST))
+            RollbackCheck check = RollbackCheck.of(primary.status(), target, FormatVersions.NEWEST);
+            assertThat(RollbackCheck.of(engine.status(), target, FormatVersions.NEWEST))
                     .as(this::describe)
                     .isEqualTo(check);
             boolean hidesNothing = check.writes() + check.mergedRows() == 0;
             if (age == 1 && replacedAtMs != 0) {
                 // The ordinary case must not be refused.
                 assertThat(hidesNothing).as(this::describe).isEqualTo(!isWrittenSinceReplace);
-                if (hidesNothing || primary.history().sinceMs() <= replacedAtMs) {
+                if (hidesNothing || primary.status().history().sinceMs() <= replacedAtMs) {
                     assertThat(check.refusal()).as(this::describe).isNull();
                 }
             }
@@ -334,7 +336,7 @@ final class NewerDataTest {
                         true,
                         0,
                         loadId,
-                        Math.max(check.keepFromMs(), primary.history().sinceMs()));
+                        Math.max(check.keepFromMs(), primary.status().history().sinceMs()));
             }
             stage(publish, List.of(), !flag.isEmpty());
             steps.add("roll back to " + target + " " + flag);
@@ -350,9 +352,9 @@ final class NewerDataTest {
         private void stage(Publish publish, List<Path> staged, boolean mayWrite) throws InterruptedException {
             for (int left = random.nextInt(3); left > 0; left--) {
                 switch (random.nextInt(5)) {
-                    case 0 -> engine.discardPrepared();
-                    case 1, 2 -> survive(() -> engine.stagePublish(publish, staged, bytes -> {}));
-                    default -> survive(() -> engine.preparePublish(publish, staged));
+                    case 0 -> engine.staging().discardPrepared();
+                    case 1, 2 -> survive(() -> engine.staging().stagePublish(publish, staged, bytes -> {}));
+                    default -> survive(() -> engine.staging().preparePublish(publish, staged));
                 }
                 if (mayWrite && random.nextBoolean()) {
                     write();
@@ -362,15 +364,16 @@ final class NewerDataTest {
 
         private void publish(Publish publish, List<Path> staged) throws InterruptedException {
             append(publish, staged);
-            replacedAtMs =
-                    publish.mode() == LoadMode.REPLACE ? primary.history().clockMs() : 0;
+            replacedAtMs = publish.mode() == LoadMode.REPLACE
+                    ? primary.status().history().clockMs()
+                    : 0;
             isWrittenSinceReplace = false;
             // Replicas drop generations at different moments.
             while (generations.size() > keptMax + 1) {
                 long dropped = generations.remove(keptMax + 1);
-                primary.dropGeneration(dropped);
+                primary.maintenance().dropGeneration(dropped);
                 if (faults.nextBoolean()) {
-                    engine.dropGeneration(dropped);
+                    engine.maintenance().dropGeneration(dropped);
                 }
             }
         }
@@ -382,7 +385,7 @@ final class NewerDataTest {
 
         private void append(Change change, List<Path> staged) throws InterruptedException {
             append(new Logged(clockMs + random.nextInt(-10, 10), change, staged));
-            clockMs = Math.max(clockMs, primary.history().clockMs());
+            clockMs = Math.max(clockMs, primary.status().history().clockMs());
         }
 
         private void append(Logged mutation) throws InterruptedException {
@@ -392,16 +395,17 @@ final class NewerDataTest {
             int fault = faults.nextInt(60);
             if (fault == 0) {
                 directory = parent.resolve("learner-" + log.size());
-                engine.checkpoint(directory);
+                engine.maintenance().checkpoint(directory);
                 reopen();
             } else if (fault < 4) {
-                survive(engine::flush);
+                survive(engine.maintenance()::flush);
             } else if (fault < 20) {
-                engine.removeExpired(
-                        IntStream.range(0, KEYS)
-                                .mapToObj(key -> storedKey("k" + key))
-                                .toList(),
-                        EXPIRY_NOW);
+                engine.maintenance()
+                        .removeExpired(
+                                IntStream.range(0, KEYS)
+                                        .mapToObj(key -> storedKey("k" + key))
+                                        .toList(),
+                                EXPIRY_NOW);
             }
             Map<String, String> expected = new TreeMap<>();
             oracle.states().forEach((key, value) -> {
@@ -411,7 +415,9 @@ final class NewerDataTest {
             });
             assertThat(liveRows(primary)).as(this::describe).isEqualTo(expected);
             assertThat(liveRows(engine)).as(this::describe).isEqualTo(expected);
-            assertThat(engine.historyDigest()).as(this::describe).isEqualTo(primary.historyDigest());
+            assertThat(engine.reader().historyDigest())
+                    .as(this::describe)
+                    .isEqualTo(primary.reader().historyDigest());
         }
 
         private String describe() {
@@ -421,7 +427,7 @@ final class NewerDataTest {
         private Map<String, String> liveRows(Engine from) {
             Map<String, String> rows = new TreeMap<>();
             for (int key = 0; key < KEYS; key++) {
-                byte[] value = from.get(storedKey("k" + key));
+                byte[] value = from.reader().get(storedKey("k" + key));
                 if (value != null && !StoredValue.hasExpired(value, EXPIRY_NOW)) {
                     rows.put("k" + key, new String(StoredValue.userData(value), UTF_8));
                 }
@@ -430,14 +436,14 @@ final class NewerDataTest {
         }
 
         private void replay(Engine target) {
-            for (long decree = target.appliedDecree() + 1; decree <= log.size(); decree++) {
+            for (long decree = target.status().appliedDecree() + 1; decree <= log.size(); decree++) {
                 Logged next = log.get((int) decree - 1);
                 if (next.change() instanceof Publish publish) {
-                    target.publish(decree, next.timeMs(), publish, next.staged());
+                    target.writer().publish(decree, next.timeMs(), publish, next.staged());
                 } else if (next.change() instanceof HistoryMark mark) {
-                    target.markHistory(decree, next.timeMs(), mark);
+                    target.writer().markHistory(decree, next.timeMs(), mark);
                 } else if (next.change() instanceof Rows rows) {
-                    target.apply(decree, next.timeMs(), rows.rows());
+                    target.writer().apply(decree, next.timeMs(), rows.rows());
                 }
             }
         }

@@ -93,16 +93,19 @@ final class PublishWorkTest {
                 rows.stream().map(row -> new RowChange(row.key(), loaded)).toList()));
         try (RocksEngineFactory factory = new RocksEngineFactory(EngineOptions.DEFAULT);
                 Engine engine = factory.open(directory.resolve("engine"), true)) {
-            engine.apply(1, rows);
-            engine.preparePublish(new Publish(1, LoadMode.BEHIND, 1, "", START_MS), staged);
-            long before = engine.preparationProgress();
+            engine.writer().apply(1, rows);
+            engine.staging().preparePublish(new Publish(1, LoadMode.BEHIND, 1, "", START_MS), staged);
+            long before = engine.staging().preparationProgress();
 
-            engine.publish(2, new Publish(1, LoadMode.BEHIND, 1, "", START_MS + 1_000L * delaySeconds), staged);
+            engine.writer()
+                    .publish(2, new Publish(1, LoadMode.BEHIND, 1, "", START_MS + 1_000L * delaySeconds), staged);
 
-            assertThat(engine.preparationProgress() - before < 20).isEqualTo(isShort);
+            assertThat(engine.staging().preparationProgress() - before < 20).isEqualTo(isShort);
             RowChange firstLive = rows.get(count / 2 + delaySeconds);
-            assertThat(engine.get(firstLive.key())).isEqualTo(firstLive.value());
-            assertThat(engine.get(rows.get(count / 2 + delaySeconds - 1).key())).isEqualTo(loaded);
+            assertThat(engine.reader().get(firstLive.key())).isEqualTo(firstLive.value());
+            assertThat(engine.reader()
+                            .get(rows.get(count / 2 + delaySeconds - 1).key()))
+                    .isEqualTo(loaded);
         }
     }
 
@@ -112,31 +115,35 @@ final class PublishWorkTest {
         try (RocksEngineFactory factory = new RocksEngineFactory(EngineOptions.DEFAULT);
                 Engine engine = factory.open(directory.resolve("engine" + seconds), mode == LoadMode.BEHIND);
                 RocksDB counting = RocksDB.open(directory.resolve("counting").toString())) {
-            engine.markHistory(1, nowMs, new HistoryMark(true, 1, 0, 0).keepingLedger());
-            engine.publish(2, nowMs, new Publish(1, LoadMode.REPLACE, 1, "").keepingLedger(), List.of());
+            engine.writer().markHistory(1, nowMs, new HistoryMark(true, 1, 0, 0).keepingLedger());
+            engine.writer().publish(2, nowMs, new Publish(1, LoadMode.REPLACE, 1, "").keepingLedger(), List.of());
             for (int second = 0; second < seconds; second++) {
                 write(engine, operationsOf(day, "n" + second));
             }
             if (mode != LoadMode.BEHIND) {
                 long fromMs = day == Day.RENEWS_EXPIRY_BEFORE_THE_EXPORT ? nowMs + 1 : START_MS;
-                engine.markHistory(
-                        engine.appliedDecree() + 1, nowMs, new HistoryMark(true, 0, 2, fromMs).keepingLedger());
+                engine.writer()
+                        .markHistory(
+                                engine.status().appliedDecree() + 1,
+                                nowMs,
+                                new HistoryMark(true, 0, 2, fromMs).keepingLedger());
             }
             Publish publish = new Publish(2, mode, 2, "0", nowMs).keepingLedger();
             List<Path> staged = mode == LoadMode.ROLLBACK ? List.of() : writeSet(seconds);
-            engine.preparePublish(publish, staged);
+            engine.staging().preparePublish(publish, staged);
             write(engine, List.of(set("busy", "last"), expire(HOUR_MS), operation(EntityOperationType.DELETE, "gone")));
 
             counting.setPerfLevel(PerfLevel.ENABLE_COUNT);
             PerfContext counters = counting.getPerfContext();
             counters.reset();
-            long before = engine.preparationProgress();
-            engine.publish(engine.appliedDecree() + 1, nowMs, publish, staged);
+            long before = engine.staging().preparationProgress();
+            engine.writer().publish(engine.status().appliedDecree() + 1, nowMs, publish, staged);
             long passed = counters.getInternalKeySkippedCount() + counters.getInternalDeleteSkippedCount();
             counting.setPerfLevel(PerfLevel.DISABLE);
 
-            assertThat(engine.get(StoredKey.of(bytes("busy"), bytes("last")))).isNotNull();
-            return engine.preparationProgress() - before + passed;
+            assertThat(engine.reader().get(StoredKey.of(bytes("busy"), bytes("last"))))
+                    .isNotNull();
+            return engine.staging().preparationProgress() - before + passed;
         }
     }
 
@@ -161,8 +168,8 @@ final class PublishWorkTest {
                 new TableValueCodec(ValueFormat.V1, 0),
                 new ExpiryRules(null, true, DefaultTtlMode.NEW_KEYS),
                 bytes -> {});
-        write.evaluateEarly(engine, nowMs);
-        engine.apply(engine.appliedDecree() + 1, nowMs, write.accept());
+        write.evaluateEarly(engine.reader(), nowMs);
+        engine.writer().apply(engine.status().appliedDecree() + 1, nowMs, write.accept());
     }
 
     private List<Path> writeSet(int name) throws IOException {

@@ -106,7 +106,7 @@ final class RocksEngineTest extends EngineContract {
             List<Path> filesOfEmptyEngines = ssts();
             for (int decree = 1; decree <= 5; decree++) {
                 for (Engine engine : engines) {
-                    engine.apply(decree, List.of(put("key", "v".repeat(3_000))));
+                    engine.writer().apply(decree, List.of(put("key", "v".repeat(3_000))));
                 }
             }
             engines.forEach(Engine::close);
@@ -130,7 +130,8 @@ final class RocksEngineTest extends EngineContract {
                 }
             }
             await().until(() -> engines.stream()
-                            .mapToLong(engine -> engine.appliedDecree() - engine.durableDecree())
+                            .mapToLong(engine -> engine.status().appliedDecree()
+                                    - engine.status().durableDecree())
                             .sum()
                     <= 80);
             engines.forEach(Engine::close);
@@ -143,7 +144,7 @@ final class RocksEngineTest extends EngineContract {
                 .ignoreExceptionsMatching(
                         failure -> failure instanceof EngineException busy && busy.kind() == EngineException.Kind.BUSY)
                 .until(() -> {
-                    engine.apply(decree, List.of(row));
+                    engine.writer().apply(decree, List.of(row));
                     return true;
                 });
     }
@@ -162,8 +163,8 @@ final class RocksEngineTest extends EngineContract {
         Path file = stage("1", Map.of("a", "loaded", "c", "loaded"));
         byte[] before = Files.readAllBytes(file);
         try (Engine engine = open()) {
-            engine.apply(1, List.of(put("b", "1")));
-            engine.publish(2, publish(7), List.of(file));
+            engine.writer().apply(1, List.of(put("b", "1")));
+            engine.writer().publish(2, publish(7), List.of(file));
             assertThat(Files.readAllBytes(file)).isEqualTo(before);
             assertThat(Files.getAttribute(file, "unix:nlink")).isEqualTo(2);
         }
@@ -174,12 +175,12 @@ final class RocksEngineTest extends EngineContract {
     void aCompletedIngestIsRecognizedByInodeAndAddsNoFile() throws IOException {
         Path file = stage("1", Map.of("a", "loaded"));
         try (Engine engine = open()) {
-            engine.publish(1, publish(7), List.of(file));
+            engine.writer().publish(1, publish(7), List.of(file));
         }
         List<Path> before = tables();
         try (Engine engine = open()) {
-            assertThat(engine.appliedDecree()).isZero();
-            engine.publish(1, publish(7), List.of(file));
+            assertThat(engine.status().appliedDecree()).isZero();
+            engine.writer().publish(1, publish(7), List.of(file));
             assertThat(tables()).isEqualTo(before);
             assertThat(Files.getAttribute(file, "unix:nlink")).isEqualTo(2);
         }
@@ -188,32 +189,32 @@ final class RocksEngineTest extends EngineContract {
     @Test
     void aRowOnTheDiskIsNotInMemoryUntilItWasRead() {
         try (Engine engine = open()) {
-            engine.apply(1, List.of(put("a", "1")));
-            engine.flush();
+            engine.writer().apply(1, List.of(put("a", "1")));
+            engine.maintenance().flush();
         }
         try (RocksEngineFactory cold = new RocksEngineFactory(EngineOptions.DEFAULT);
                 Engine engine = cold.open(directory("engine"))) {
-            assertThat(engine.getFromMemory(bytes("a"))).isSameAs(Engine.NOT_IN_MEMORY);
+            assertThat(engine.reader().getFromMemory(bytes("a"))).isSameAs(ReadableRows.NOT_IN_MEMORY);
             assertThat(get(engine, "a")).isEqualTo("1");
-            assertThat(text(engine.getFromMemory(bytes("a")))).isEqualTo("1");
+            assertThat(text(engine.reader().getFromMemory(bytes("a")))).isEqualTo("1");
             assertThat(get(engine, "absent")).isNull();
-            assertThat(engine.getFromMemory(bytes("absent"))).isNull();
+            assertThat(engine.reader().getFromMemory(bytes("absent"))).isNull();
         }
     }
 
     @Test
     void aRowInTheCacheDoesNotHideItsNewerVersionOnTheDisk() {
         try (Engine engine = open()) {
-            engine.apply(1, List.of(put("a", "old")));
-            engine.flush();
+            engine.writer().apply(1, List.of(put("a", "old")));
+            engine.maintenance().flush();
             assertThat(get(engine, "a")).isEqualTo("old");
-            try (EngineSnapshot before = engine.snapshot()) {
-                engine.apply(2, List.of(put("a", "new")));
+            try (EngineSnapshot before = engine.reader().snapshot()) {
+                engine.writer().apply(2, List.of(put("a", "new")));
                 assertThat(text(before.getFromMemory(bytes("a")))).isEqualTo("old");
             }
-            engine.flush();
+            engine.maintenance().flush();
 
-            assertThat(engine.getFromMemory(bytes("a"))).isSameAs(Engine.NOT_IN_MEMORY);
+            assertThat(engine.reader().getFromMemory(bytes("a"))).isSameAs(ReadableRows.NOT_IN_MEMORY);
             assertThat(get(engine, "a")).isEqualTo("new");
         }
     }
@@ -229,12 +230,12 @@ final class RocksEngineTest extends EngineContract {
         EngineOptions smallCache = new EngineOptions(1 << 20, 1 << 20, 64 << 10, 2, 0);
         try (RocksEngineFactory small = new RocksEngineFactory(smallCache);
                 Engine engine = small.open(directory("engine"))) {
-            engine.publish(1, publish(1), List.of(stage("1", Map.of("a", "loaded")), stage("2", many)));
+            engine.writer().publish(1, publish(1), List.of(stage("1", Map.of("a", "loaded")), stage("2", many)));
             many.keySet().forEach(key -> assertThat(get(engine, key)).isEqualTo("value"));
-            assertThat(text(engine.getFromMemory(bytes("a")))).isIn("", "loaded");
+            assertThat(text(engine.reader().getFromMemory(bytes("a")))).isIn("", "loaded");
             many.keySet()
-                    .forEach(key ->
-                            assertThat(text(engine.getFromMemory(bytes(key)))).isIn("", "value"));
+                    .forEach(key -> assertThat(text(engine.reader().getFromMemory(bytes(key))))
+                            .isIn("", "value"));
         }
     }
 
@@ -247,19 +248,19 @@ final class RocksEngineTest extends EngineContract {
         }
         try (Engine engine = open()) {
             for (int i = 0; i < 60; i++) {
-                engine.apply(i + 1, List.of(put("a" + i, "before")));
+                engine.writer().apply(i + 1, List.of(put("a" + i, "before")));
             }
             if (isPrepared) {
-                engine.preparePublish(publish(7), files);
+                engine.staging().preparePublish(publish(7), files);
                 assertThat(newestOptions()).contains(NO_LIMIT_ON_LEVEL_0);
-                engine.flush(); // like a periodic flush
+                engine.maintenance().flush(); // like a periodic flush
             }
-            engine.publish(61, publish(7), files);
+            engine.writer().publish(61, publish(7), files);
             assertThat(newestOptions()).contains(NO_LIMIT_ON_LEVEL_0);
             for (int i = 0; i < 60; i++) {
-                engine.apply(i + 62, List.of(put("a" + i, "after")));
+                engine.writer().apply(i + 62, List.of(put("a" + i, "after")));
             }
-            assertThat(engine.flush()).isEqualTo(121);
+            assertThat(engine.maintenance().flush()).isEqualTo(121);
             assertThat(get(engine, "a59")).isEqualTo("after");
             assertThat(rows(engine)).hasSize(120);
         }
@@ -273,18 +274,18 @@ final class RocksEngineTest extends EngineContract {
         try (Engine engine = open()) {
             Env.getDefault().setBackgroundThreads(0, Priority.LOW);
             if (use.equals("after a load")) {
-                engine.publish(1, publish(7), overlappingFiles(15, 1));
+                engine.writer().publish(1, publish(7), overlappingFiles(15, 1));
             } else if (use.equals("copy of an epoch")) {
-                engine.expectSortedRows();
+                engine.writer().expectSortedRows();
             }
             for (int i = 0; i <= StallLimits.STOP_FILES; i++) {
-                long decree = engine.appliedDecree() + 1;
+                long decree = engine.status().appliedDecree() + 1;
                 if (use.equals("only epochs")) {
-                    engine.mark(decree, 100 + i);
+                    engine.writer().mark(decree, 100 + i);
                 } else {
-                    engine.apply(decree, List.of(put("row" + (100 + i), "value")));
+                    engine.writer().apply(decree, List.of(put("row" + (100 + i), "value")));
                 }
-                assertThat(engine.flush()).isEqualTo(decree);
+                assertThat(engine.maintenance().flush()).isEqualTo(decree);
             }
         } finally {
             Env.getDefault().setBackgroundThreads(threads, Priority.LOW);
@@ -296,16 +297,16 @@ final class RocksEngineTest extends EngineContract {
         int threads = Env.getDefault().getBackgroundThreads(Priority.LOW);
         try (Engine engine = open()) {
             Env.getDefault().setBackgroundThreads(0, Priority.LOW);
-            engine.publish(1, publish(7), overlappingFiles(50, 20));
-            engine.publish(2, replacement(8), List.of(stage("new", Map.of("a", "new"))));
-            engine.flush();
+            engine.writer().publish(1, publish(7), overlappingFiles(50, 20));
+            engine.writer().publish(2, replacement(8), List.of(stage("new", Map.of("a", "new"))));
+            engine.maintenance().flush();
         } finally {
             Env.getDefault().setBackgroundThreads(threads, Priority.LOW);
         }
         // Opening starts a compaction thread, so only the rate limit can delay the compaction.
         try (RocksEngineFactory slowly = new RocksEngineFactory(SLOW);
                 Engine engine = slowly.open(directory("engine"))) {
-            engine.apply(3, List.of(put("a", "after")));
+            engine.writer().apply(3, List.of(put("a", "after")));
             assertThat(get(engine, "a")).isEqualTo("after");
         }
     }
@@ -329,19 +330,20 @@ final class RocksEngineTest extends EngineContract {
         AtomicReference<Engine> published = new AtomicReference<>();
         StepListener flushesBeforeTheIngest = step -> {
             if (step == StepListener.Step.BEFORE_INGEST) {
-                CompletableFuture.runAsync(() -> requireNonNull(published.get()).flush())
+                CompletableFuture.runAsync(() ->
+                                requireNonNull(published.get()).maintenance().flush())
                         .join();
             }
         };
         try (RocksEngineFactory flushing = new RocksEngineFactory(EngineOptions.DEFAULT, flushesBeforeTheIngest);
                 Engine engine = flushing.open(directory("engine"))) {
             published.set(engine);
-            engine.apply(1, List.of(put("a", "before")));
+            engine.writer().apply(1, List.of(put("a", "before")));
             List<Path> files = new ArrayList<>();
             for (int i = 0; i < 15; i++) {
                 files.add(stage("" + i, Map.of("a" + i, "loaded")));
             }
-            engine.publish(2, publish(7), files);
+            engine.writer().publish(2, publish(7), files);
             assertThat(newestOptions()).contains(NO_LIMIT_ON_LEVEL_0);
         }
     }
@@ -351,12 +353,12 @@ final class RocksEngineTest extends EngineContract {
         List<Path> files = List.of(stage("1", Map.of("a", "loaded")));
         for (int run = 0; run < 2; run++) {
             try (Engine engine = open()) {
-                assertThat(engine.appliedDecree()).isZero();
-                engine.preparePublish(publish(7), files);
-                engine.publish(1, publish(7), files);
+                assertThat(engine.status().appliedDecree()).isZero();
+                engine.staging().preparePublish(publish(7), files);
+                engine.writer().publish(1, publish(7), files);
 
                 assertThat(get(engine, "a")).isEqualTo("loaded");
-                assertThat(engine.size().tables()).isEqualTo(1);
+                assertThat(engine.reader().size().tables()).isEqualTo(1);
             }
         }
     }
@@ -365,10 +367,10 @@ final class RocksEngineTest extends EngineContract {
     @Test
     void aFewFilesLeaveTheLimitsOfLevel0AsTheyAre() throws IOException {
         try (Engine engine = open()) {
-            engine.apply(1, List.of(put("a", "before")));
+            engine.writer().apply(1, List.of(put("a", "before")));
             List<Path> files = List.of(stage("1", Map.of("a", "loaded")));
-            engine.preparePublish(publish(7), files);
-            engine.publish(2, publish(7), files);
+            engine.staging().preparePublish(publish(7), files);
+            engine.writer().publish(2, publish(7), files);
             assertThat(newestOptions()).doesNotContain(NO_LIMIT_ON_LEVEL_0);
         }
     }
@@ -385,8 +387,8 @@ final class RocksEngineTest extends EngineContract {
         try (RocksEngineFactory closing = new RocksEngineFactory(EngineOptions.DEFAULT, closesBeforeTheFlush);
                 Engine engine = closing.open(directory("engine"))) {
             flushed.set(engine);
-            engine.apply(1, List.of(put("a", "before")));
-            assertThat(engine.flush()).isEqualTo(1);
+            engine.writer().apply(1, List.of(put("a", "before")));
+            assertThat(engine.maintenance().flush()).isEqualTo(1);
             assertThat(engine.awaitClosed(10_000)).isTrue();
             assertThatThrownBy(() -> get(engine, "a")).isInstanceOf(EngineException.class);
         }
@@ -415,9 +417,9 @@ final class RocksEngineTest extends EngineContract {
             files.add(parent.resolve(name));
         }
         try (Engine engine = openForBehind()) {
-            assertThat(engine.findBehindConflict(files)).isEmpty();
-            engine.preparePublish(behind(7), files);
-            engine.publish(1, behind(7), files);
+            assertThat(engine.staging().findBehindConflict(files)).isEmpty();
+            engine.staging().preparePublish(behind(7), files);
+            engine.writer().publish(1, behind(7), files);
             assertThat(rows(engine)).hasSize(18);
         }
     }
@@ -483,15 +485,15 @@ final class RocksEngineTest extends EngineContract {
                         rows.remove(deleted);
                     }
                 }
-                engine.apply(decree, 0, changes);
-                engine.flush();
+                engine.writer().apply(decree, 0, changes);
+                engine.maintenance().flush();
                 if (decree == 2) {
-                    engine.compact(EngineCompaction.ANY_LEVEL, false);
+                    engine.compaction().compact(EngineCompaction.ANY_LEVEL, false);
                 }
             }
         }
         try (Engine engine = open();
-                EngineSnapshot snapshot = engine.snapshot();
+                EngineSnapshot snapshot = engine.reader().snapshot();
                 EngineSnapshot.RangeCursor cursor = snapshot.rangeCursor()) {
             for (int i = 0; i < 1_000; i++) {
                 byte[] start = storedKey(random.nextInt(hashKeys), "");
@@ -527,8 +529,8 @@ final class RocksEngineTest extends EngineContract {
     void batchReadsDoNotTakeACorruptBlockForMissingRows() throws IOException {
         byte[] key = {0, 1, 'k'};
         try (Engine engine = open()) {
-            engine.apply(1, 0, List.of(new RowChange(key, new byte[100])));
-            engine.flush();
+            engine.writer().apply(1, 0, List.of(new RowChange(key, new byte[100])));
+            engine.maintenance().flush();
         }
         for (Path table : tables()) {
             byte[] bytes = Files.readAllBytes(table);
@@ -538,7 +540,7 @@ final class RocksEngineTest extends EngineContract {
             }
         }
         try (Engine engine = open();
-                EngineSnapshot snapshot = engine.snapshot();
+                EngineSnapshot snapshot = engine.reader().snapshot();
                 EngineSnapshot.RangeCursor cursor = snapshot.rangeCursor()) {
             assertThatThrownBy(() -> snapshot.getAll(List.of(key, key), value -> {}))
                     .hasMessageContaining(".sst");
@@ -550,10 +552,10 @@ final class RocksEngineTest extends EngineContract {
     void aFileThatIsNotATableIsRejected() throws IOException {
         Path rubbish = Files.writeString(parent.resolve("rubbish.sst"), "this is no table");
         try (Engine engine = open()) {
-            assertThatThrownBy(() -> engine.publish(1, publish(7), List.of(rubbish)))
+            assertThatThrownBy(() -> engine.writer().publish(1, publish(7), List.of(rubbish)))
                     .isInstanceOf(EngineException.class)
                     .hasMessageContaining("the staged files of load 7 cannot be linked and read");
-            assertThat(engine.publishedLoadId()).isZero();
+            assertThat(engine.status().publishedLoadId()).isZero();
         }
     }
 
@@ -563,13 +565,13 @@ final class RocksEngineTest extends EngineContract {
             writeRows(engine, 5);
             long before = tableBytes();
 
-            engine.compact(EngineCompaction.ANY_LEVEL, false);
+            engine.compaction().compact(EngineCompaction.ANY_LEVEL, false);
 
-            engine.flush();
+            engine.maintenance().flush();
             assertThat(newestOptions()).doesNotContain(NO_LIMIT_ON_LEVEL_0);
             assertThat(tableBytes()).isLessThan(before / 3);
             assertThat(rows(engine)).hasSize(ROWS / 2);
-            assertThat(engine.appliedDecree()).isEqualTo(6);
+            assertThat(engine.status().appliedDecree()).isEqualTo(6);
         }
     }
 
@@ -579,7 +581,7 @@ final class RocksEngineTest extends EngineContract {
     void aCompactionMovesRowsToTheTargetLevelOrBelow(int level) throws Exception {
         try (Engine engine = open()) {
             writeRows(engine, 5);
-            engine.compact(level, true);
+            engine.compaction().compact(level, true);
             assertThat(rows(engine)).hasSize(ROWS / 2);
         }
         assertThat(levels()).singleElement().matches(found -> found >= Math.min(level, 6));
@@ -590,9 +592,9 @@ final class RocksEngineTest extends EngineContract {
     void anUnreachableTargetLevelIsNotAFailure() throws Exception {
         try (Engine engine = open()) {
             writeRows(engine, 5);
-            engine.compact(3, true);
-            engine.apply(7, List.of(put("a", "new")));
-            engine.compact(1, false);
+            engine.compaction().compact(3, true);
+            engine.writer().apply(7, List.of(put("a", "new")));
+            engine.compaction().compact(1, false);
             assertThat(rows(engine)).hasSize(ROWS / 2 + 1);
         }
         assertThat(levels()).doesNotContain(0);
@@ -602,11 +604,11 @@ final class RocksEngineTest extends EngineContract {
     void onlyAForcedCompactionRewritesTheBottommostLevel() throws IOException {
         try (Engine engine = open()) {
             writeRows(engine, 2);
-            engine.compact(EngineCompaction.ANY_LEVEL, true);
+            engine.compaction().compact(EngineCompaction.ANY_LEVEL, true);
             List<Path> before = tables();
-            engine.compact(EngineCompaction.ANY_LEVEL, false);
+            engine.compaction().compact(EngineCompaction.ANY_LEVEL, false);
             assertThat(tables()).isEqualTo(before);
-            engine.compact(EngineCompaction.ANY_LEVEL, true);
+            engine.compaction().compact(EngineCompaction.ANY_LEVEL, true);
             assertThat(tables()).isNotEqualTo(before);
         }
     }
@@ -615,13 +617,13 @@ final class RocksEngineTest extends EngineContract {
     @Test
     void aCompactionBetweenTwoLoadsBehindKeepsDeletions() {
         try (Engine engine = openForBehind()) {
-            engine.publish(1, behind(1), List.of(stage("1", Map.of("k", "behind"))));
-            engine.apply(2, List.of(put("a", "2"), remove("b")));
-            engine.compact(EngineCompaction.ANY_LEVEL, true);
-            engine.compact(6, true);
+            engine.writer().publish(1, behind(1), List.of(stage("1", Map.of("k", "behind"))));
+            engine.writer().apply(2, List.of(put("a", "2"), remove("b")));
+            engine.compaction().compact(EngineCompaction.ANY_LEVEL, true);
+            engine.compaction().compact(6, true);
             List<Path> more = List.of(stage("2", Map.of("a", "behind", "b", "behind", "c", "behind")));
-            assertThat(engine.findBehindConflict(more)).isEmpty();
-            engine.publish(3, behind(2), more);
+            assertThat(engine.staging().findBehindConflict(more)).isEmpty();
+            engine.writer().publish(3, behind(2), more);
             assertThat(rows(engine)).containsOnlyKeys("a", "c", "k").containsEntry("a", "2");
         }
     }
@@ -629,10 +631,11 @@ final class RocksEngineTest extends EngineContract {
     @Test
     void ingestBehindWorksAfterACompaction() {
         try (Engine engine = openForBehind()) {
-            engine.apply(1, List.of(put("a", "1"), put("b", "1"), put("d", "1")));
-            engine.apply(2, List.of(remove("b")));
-            engine.compact(6, true);
-            engine.publish(3, behind(1), List.of(stage("1", Map.of("a", "behind", "b", "behind", "c", "behind"))));
+            engine.writer().apply(1, List.of(put("a", "1"), put("b", "1"), put("d", "1")));
+            engine.writer().apply(2, List.of(remove("b")));
+            engine.compaction().compact(6, true);
+            engine.writer()
+                    .publish(3, behind(1), List.of(stage("1", Map.of("a", "behind", "b", "behind", "c", "behind"))));
             assertThat(rows(engine)).containsOnlyKeys("a", "c", "d").containsEntry("a", "1");
         }
     }
@@ -658,13 +661,13 @@ final class RocksEngineTest extends EngineContract {
         try (RocksEngineFactory slowly = new RocksEngineFactory(SLOW);
                 Engine engine = slowly.open(directory("engine"))) {
             CompletableFuture<Void> compaction = beginCompaction(engine);
-            engine.flush();
+            engine.maintenance().flush();
             assertThat(newestOptions()).as("a flush in the middle").contains(NO_LIMIT_ON_LEVEL_0);
 
-            engine.publish(3, replacement(3), List.of(stage("3", Map.of("a", "new"))));
+            engine.writer().publish(3, replacement(3), List.of(stage("3", Map.of("a", "new"))));
 
             assertCanceled(compaction);
-            engine.compact(EngineCompaction.ANY_LEVEL, true);
+            engine.compaction().compact(EngineCompaction.ANY_LEVEL, true);
             assertThat(rows(engine)).containsOnlyKeys("a");
         }
     }
@@ -680,8 +683,8 @@ final class RocksEngineTest extends EngineContract {
         try (RocksEngineFactory publishing = new RocksEngineFactory(EngineOptions.DEFAULT, publishes);
                 Engine engine = publishing.open(directory("engine"))) {
             writeRows(engine, 2);
-            afterFlush.set(() -> engine.publish(4, replacement(4), List.of(stage("4", Map.of("a", "new")))));
-            assertThatThrownBy(() -> engine.compact(EngineCompaction.ANY_LEVEL, true))
+            afterFlush.set(() -> engine.writer().publish(4, replacement(4), List.of(stage("4", Map.of("a", "new")))));
+            assertThatThrownBy(() -> engine.compaction().compact(EngineCompaction.ANY_LEVEL, true))
                     .isInstanceOf(EngineException.class)
                     .hasMessageContaining("generation 0 is no longer current");
         }
@@ -690,13 +693,15 @@ final class RocksEngineTest extends EngineContract {
     @Test
     void aCompactionNeedsSpaceForLevel0AndPartOfTheOtherLevels() throws IOException {
         try (Engine engine = open()) {
-            assertThat(engine.compactionBytes(true)).isZero();
+            assertThat(engine.compaction().compactionBytes(true)).isZero();
             writeRows(engine, 2);
-            engine.flush();
-            assertThat(engine.compactionBytes(false)).isBetween(tableBytes() / 2, tableBytes());
-            engine.compact(EngineCompaction.ANY_LEVEL, true);
-            assertThat(engine.compactionBytes(false)).as("all lies lowest").isZero();
-            assertThat(engine.compactionBytes(true)).isPositive();
+            engine.maintenance().flush();
+            assertThat(engine.compaction().compactionBytes(false)).isBetween(tableBytes() / 2, tableBytes());
+            engine.compaction().compact(EngineCompaction.ANY_LEVEL, true);
+            assertThat(engine.compaction().compactionBytes(false))
+                    .as("all lies lowest")
+                    .isZero();
+            assertThat(engine.compaction().compactionBytes(true)).isPositive();
         }
     }
 
@@ -714,17 +719,17 @@ final class RocksEngineTest extends EngineContract {
         for (int i = 0; i < 20_000; i++) {
             many.put("row" + i, String.valueOf(new BigInteger(1_600, random)));
         }
-        engine.publish(1, publish(1), List.of(stage("1", many)));
+        engine.writer().publish(1, publish(1), List.of(stage("1", many)));
         // RocksDB buffers the start of a file to choose a dictionary, and checks for a cancellation only while it
         // reads.
         String mebibyte = "x".repeat(1 << 20);
         for (long i = 0; i <= RocksSettings.TARGET_FILE_BYTES >> 20; i++) {
             many.put("buffered" + i, mebibyte);
         }
-        engine.publish(2, publish(2), List.of(stage("2", many)));
+        engine.writer().publish(2, publish(2), List.of(stage("2", many)));
         List<Path> before = uncheckedTables();
         CompletableFuture<Void> compaction =
-                CompletableFuture.runAsync(() -> engine.compact(EngineCompaction.ANY_LEVEL, true));
+                CompletableFuture.runAsync(() -> engine.compaction().compact(EngineCompaction.ANY_LEVEL, true));
         await().until(() -> !before.containsAll(uncheckedTables()));
         assertThat(compaction).isNotDone();
         return compaction;
@@ -753,14 +758,14 @@ final class RocksEngineTest extends EngineContract {
             for (int i = 0; i < ROWS; i++) {
                 all.add(put("row" + i, Long.toHexString((decree * 1_000_003L + i) * 0x9E3779B97F4A7C15L)));
             }
-            engine.apply(decree, all);
-            engine.flush();
+            engine.writer().apply(decree, all);
+            engine.maintenance().flush();
         }
         List<RowChange> removed = new ArrayList<>();
         for (int i = 0; i < ROWS; i += 2) {
             removed.add(remove("row" + i));
         }
-        engine.apply(times + 1, removed);
+        engine.writer().apply(times + 1, removed);
     }
 
     /** The levels that hold the rows of the closed engine. */
@@ -799,8 +804,8 @@ final class RocksEngineTest extends EngineContract {
 
     private void fill() {
         try (Engine engine = open()) {
-            engine.apply(1, List.of(put("a", "1"), put("b", "1")));
-            engine.flush();
+            engine.writer().apply(1, List.of(put("a", "1"), put("b", "1")));
+            engine.maintenance().flush();
         }
     }
 
@@ -819,9 +824,12 @@ final class RocksEngineTest extends EngineContract {
         Path within = stage("2", Map.of("c", "2", "d", "2"));
         Path beside = stage("3", Map.of("n", "3"));
         try (Engine engine = openForBehind()) {
-            assertThat(engine.findBehindConflict(List.of(beside, within, one)).orElse(""))
+            assertThat(engine.staging()
+                            .findBehindConflict(List.of(beside, within, one))
+                            .orElse(""))
                     .contains(within.getFileName().toString(), one.getFileName().toString());
-            assertThat(engine.findBehindConflict(List.of(beside, one))).isEmpty();
+            assertThat(engine.staging().findBehindConflict(List.of(beside, one)))
+                    .isEmpty();
         }
     }
 
@@ -841,13 +849,13 @@ final class RocksEngineTest extends EngineContract {
     @Test
     void aDroppedGenerationDoesNotCountWhileASnapshotHoldsIt() {
         try (Engine engine = open()) {
-            engine.apply(1, List.of(put("a", new BigInteger(800_000, new Random(1)).toString(32))));
-            engine.flush();
-            try (EngineSnapshot unused = engine.snapshot()) {
-                engine.publish(2, replacement(7), List.of(stage("1", Map.of("a", "loaded"))));
-                assertThat(engine.size().tableBytes()).isGreaterThan(100_000);
-                assertThat(engine.dropGeneration(0)).isTrue();
-                assertThat(engine.size().tableBytes()).isBetween(1L, 20_000L);
+            engine.writer().apply(1, List.of(put("a", new BigInteger(800_000, new Random(1)).toString(32))));
+            engine.maintenance().flush();
+            try (EngineSnapshot unused = engine.reader().snapshot()) {
+                engine.writer().publish(2, replacement(7), List.of(stage("1", Map.of("a", "loaded"))));
+                assertThat(engine.reader().size().tableBytes()).isGreaterThan(100_000);
+                assertThat(engine.maintenance().dropGeneration(0)).isTrue();
+                assertThat(engine.reader().size().tableBytes()).isBetween(1L, 20_000L);
             }
         }
     }

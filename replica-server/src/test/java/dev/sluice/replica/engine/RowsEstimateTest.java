@@ -40,9 +40,10 @@ final class RowsEstimateTest {
         }
         try (RocksEngineFactory factory = new RocksEngineFactory(EngineOptions.DEFAULT);
                 Engine engine = factory.open(directory.resolve("engine"), false)) {
-            engine.publish(1, new Publish(1, LoadMode.REPLACE, 1, ""), staged);
+            engine.writer().publish(1, new Publish(1, LoadMode.REPLACE, 1, ""), staged);
 
-            PartitionSizeReply size = RowsEstimate.of(engine, rowsMax, 1_000).upperBound();
+            PartitionSizeReply size =
+                    RowsEstimate.of(engine.reader(), rowsMax, 1_000).upperBound();
             assertThat(size.getEntities()).isEqualTo(ENTITIES);
             assertThat(size.getValues().values()).hasSize(COLUMNS).containsOnly(ENTITIES);
         }

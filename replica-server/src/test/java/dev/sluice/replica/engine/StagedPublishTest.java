@@ -74,13 +74,13 @@ final class StagedPublishTest {
         Publish publish = pin(mode);
         write(400);
         int steps = 1;
-        for (; engine.stagePublish(publish, staged, bytes -> {}) && steps < stepsMax; steps++) {
+        for (; engine.staging().stagePublish(publish, staged, bytes -> {}) && steps < stepsMax; steps++) {
             write(20);
         }
         assertThat(steps).isBetween(2, 20);
         write(20);
 
-        engine.publish(engine.appliedDecree() + 1, 9_000, publish, staged);
+        engine.writer().publish(engine.status().appliedDecree() + 1, 9_000, publish, staged);
 
         assertThat(rows(engine)).isEqualTo(expected);
     }
@@ -88,10 +88,10 @@ final class StagedPublishTest {
     @Test
     void aReplaceBesideASnapshotLeavesNoSequenceNumberThatRocksDbWouldCompactAway() throws Exception {
         Publish publish = pin(LoadMode.REPLACE);
-        try (EngineSnapshot before = engine.snapshot()) {
-            engine.publish(engine.appliedDecree() + 1, 9_000, publish, staged);
+        try (EngineSnapshot before = engine.reader().snapshot()) {
+            engine.writer().publish(engine.status().appliedDecree() + 1, 9_000, publish, staged);
             assertThat(before.get("k0".getBytes(UTF_8))).isNull();
-            engine.checkpoint(parent.resolve("copy"));
+            engine.maintenance().checkpoint(parent.resolve("copy"));
         }
 
         List<ColumnFamilyHandle> families = new ArrayList<>();
@@ -111,7 +111,7 @@ final class StagedPublishTest {
     void aLaterPassExportsOnlyIfManyWritesHaveArrived() {
         Publish publish = pin(LoadMode.MERGE);
         write(300);
-        engine.flush();
+        engine.maintenance().flush();
         assertThat(stage(publish).get(0)).isBetween(150L * VALUE_BYTES, 450L * VALUE_BYTES);
 
         write(10);
@@ -133,7 +133,7 @@ final class StagedPublishTest {
         }
         assertThat(rounds).isBetween(10, 30);
 
-        engine.publish(engine.appliedDecree() + 1, 9_000, publish, staged);
+        engine.writer().publish(engine.status().appliedDecree() + 1, 9_000, publish, staged);
 
         assertThat(rows(engine)).isEqualTo(expected);
     }
@@ -147,7 +147,7 @@ final class StagedPublishTest {
         Files.write(staged.get(0), content);
 
         scrub();
-        engine.publish(1, publish, staged);
+        engine.writer().publish(1, publish, staged);
 
         assertThatThrownBy(this::scrub).hasMessageContaining("fails verification");
     }
@@ -161,7 +161,7 @@ final class StagedPublishTest {
         staged = layers;
         Publish publish = new Publish(7, LoadMode.REPLACE, 1, "");
         stage(publish);
-        engine.flush();
+        engine.maintenance().flush();
         try (Stream<Path> files = Files.list(parent.resolve("engine"))) {
             assertThat(files.filter(file -> file.toString().contains("OPTIONS-"))
                             .max(Path::compareTo)
@@ -170,10 +170,10 @@ final class StagedPublishTest {
                     .containsOnlyOnce("disable_auto_compactions=true");
         }
 
-        engine.publish(1, publish, staged);
-        engine.flush();
+        engine.writer().publish(1, publish, staged);
+        engine.maintenance().flush();
 
-        await().until(() -> engine.size().tables() < layers.size());
+        await().until(() -> engine.reader().size().tables() < layers.size());
         assertThat(rows(engine)).isEqualTo(expected);
     }
 
@@ -181,14 +181,14 @@ final class StagedPublishTest {
     void anExportResumesOnceThereIsSpace() {
         Publish publish = pin(LoadMode.REPLACE);
         write(300);
-        engine.stagePublish(publish, staged, bytes -> {});
-        assertThatThrownBy(() -> engine.stagePublish(publish, staged, bytes -> {
+        engine.staging().stagePublish(publish, staged, bytes -> {});
+        assertThatThrownBy(() -> engine.staging().stagePublish(publish, staged, bytes -> {
                     throw new IllegalStateException("no space");
                 }))
                 .hasMessage("no space");
         stage(publish);
 
-        engine.publish(engine.appliedDecree() + 1, 9_000, publish, staged);
+        engine.writer().publish(engine.status().appliedDecree() + 1, 9_000, publish, staged);
 
         assertThat(rows(engine)).isEqualTo(expected);
     }
@@ -201,7 +201,7 @@ final class StagedPublishTest {
         stage(publish);
         assertThat(tablesBelow(parent.resolve("engine"))).isNotEmpty();
 
-        engine.discardPrepared();
+        engine.staging().discardPrepared();
 
         assertThat(tablesBelow(parent.resolve("engine"))).isEmpty();
         assertThat(Files.getAttribute(staged.get(0), "unix:nlink")).isEqualTo(1);
@@ -212,7 +212,7 @@ final class StagedPublishTest {
         stage(new Publish(7, LoadMode.REPLACE, 1, ""));
         assertThat(Files.getAttribute(staged.get(0), "unix:nlink")).isEqualTo(2);
 
-        engine.checkpoint(parent.resolve("checkpoint"));
+        engine.maintenance().checkpoint(parent.resolve("checkpoint"));
 
         assertThat(Files.getAttribute(staged.get(0), "unix:nlink")).isEqualTo(1);
     }
@@ -225,7 +225,7 @@ final class StagedPublishTest {
         Files.delete(staged.get(0));
         Ssts.write(staged.get(0), List.of(put("a", "second copy")));
 
-        engine.publish(1, publish, staged);
+        engine.writer().publish(1, publish, staged);
 
         assertThat(rows(engine)).containsExactly(Map.entry("a", "second copy"));
     }
@@ -236,29 +236,29 @@ final class StagedPublishTest {
         Publish publish = pin(LoadMode.REPLACE);
         write(20);
         stage(publish);
-        engine.markHistory(engine.appliedDecree() + 1, 4_000, new HistoryMark(true, 0, 0, 0));
+        engine.writer().markHistory(engine.status().appliedDecree() + 1, 4_000, new HistoryMark(true, 0, 0, 0));
 
-        engine.publish(engine.appliedDecree() + 1, 9_000, publish, staged);
+        engine.writer().publish(engine.status().appliedDecree() + 1, 9_000, publish, staged);
 
         assertThat(rows(engine)).isEqualTo(loaded);
     }
 
     /** A rollback returns to the set, which an empty generation has replaced. */
     private Publish pin(LoadMode mode) {
-        engine.markHistory(1, 1_000, new HistoryMark(true, 0, 0, 0));
+        engine.writer().markHistory(1, 1_000, new HistoryMark(true, 0, 0, 0));
         if (mode == LoadMode.ROLLBACK) {
-            engine.publish(2, 1_100, new Publish(5, LoadMode.REPLACE, 1, ""), staged);
-            engine.publish(3, 1_200, new Publish(6, LoadMode.REPLACE, 1, ""), List.of());
+            engine.writer().publish(2, 1_100, new Publish(5, LoadMode.REPLACE, 1, ""), staged);
+            engine.writer().publish(3, 1_200, new Publish(6, LoadMode.REPLACE, 1, ""), List.of());
             staged = List.of();
         }
-        engine.markHistory(engine.appliedDecree() + 1, 2_000, new HistoryMark(true, 0, 7, 2_000));
+        engine.writer().markHistory(engine.status().appliedDecree() + 1, 2_000, new HistoryMark(true, 0, 7, 2_000));
         return new Publish(7, mode, 1, "5");
     }
 
     /** Runs a pass, and returns its reservations. */
     private List<Long> stage(Publish publish) {
         List<Long> reserved = new ArrayList<>();
-        while (engine.stagePublish(publish, staged, reserved::add)) {
+        while (engine.staging().stagePublish(publish, staged, reserved::add)) {
             assertThat(reserved).hasSizeLessThan(100);
         }
         return reserved;
@@ -278,7 +278,7 @@ final class StagedPublishTest {
     }
 
     private void scrub() {
-        engine.storedFiles().forEach(file -> engine.verify(file.path()));
+        engine.maintenance().storedFiles().forEach(file -> engine.maintenance().verify(file.path()));
     }
 
     private void apply(List<RowChange> rows) {
@@ -286,7 +286,7 @@ final class StagedPublishTest {
                 .pollDelay(Duration.ZERO)
                 .ignoreExceptionsMatching(
                         e -> e instanceof EngineException busy && busy.kind() == EngineException.Kind.BUSY)
-                .untilAsserted(() -> engine.apply(engine.appliedDecree() + 1, 3_000, rows));
+                .untilAsserted(() -> engine.writer().apply(engine.status().appliedDecree() + 1, 3_000, rows));
     }
 
     private static List<Path> tablesBelow(Path directory) throws IOException {

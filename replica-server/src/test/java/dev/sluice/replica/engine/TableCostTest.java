@@ -50,10 +50,12 @@ final class TableCostTest {
             assertMissesAreCheap(engine, kind);
 
             overwriteRow(engine, kind);
-            engine.compact(EngineCompaction.ANY_LEVEL, true);
+            engine.compaction().compact(EngineCompaction.ANY_LEVEL, true);
             assertAsSmallAs(files, engine, kind);
-            assertThat(engine.findWaste()).isEmpty();
-            engine.storedFiles().forEach(file -> engine.verify(file.path()));
+            assertThat(engine.compaction().findWaste()).isEmpty();
+            engine.maintenance()
+                    .storedFiles()
+                    .forEach(file -> engine.maintenance().verify(file.path()));
         }
         try (Engine engine = open(false)) {
             assertMissesAreCheap(engine, kind);
@@ -69,7 +71,7 @@ final class TableCostTest {
             publish(engine, LoadMode.BEHIND, files);
             assertAsSmallAs(files, engine, kind);
             assertMissesAreCheap(engine, kind);
-            engine.compact(EngineCompaction.ANY_LEVEL, true);
+            engine.compaction().compact(EngineCompaction.ANY_LEVEL, true);
             assertAsSmallAs(files, engine, kind);
         }
     }
@@ -94,13 +96,13 @@ final class TableCostTest {
             List<byte[]> keys = IntStream.range(0, kind.entities * fields * 3 / 100)
                     .mapToObj(row -> kind.key(row / fields * 2, row))
                     .toList();
-            assertThat(engine.removeExpired(keys, expiry)).isEqualTo(keys.size());
-            assertThat(engine.findWaste()).isEmpty();
+            assertThat(engine.maintenance().removeExpired(keys, expiry)).isEqualTo(keys.size());
+            assertThat(engine.compaction().findWaste()).isEmpty();
         }
     }
 
     private static void assertAsSmallAs(List<Path> loaded, Engine engine, TableKind kind) {
-        double ratio = (double) engine.storedFiles().stream()
+        double ratio = (double) engine.maintenance().storedFiles().stream()
                         .mapToLong(file -> file.path().toFile().length())
                         .sum()
                 / loaded.stream().mapToLong(file -> file.toFile().length()).sum();
@@ -110,20 +112,20 @@ final class TableCostTest {
 
     /** The missing keys lie between the loaded keys. */
     private static void assertMissesAreCheap(Engine engine, TableKind kind) throws IOException {
-        while (engine.isEntityFilterDue()) {
-            engine.buildEntityFilter(() -> false);
+        while (engine.maintenance().isEntityFilterDue()) {
+            engine.maintenance().buildEntityFilter(() -> false);
         }
         List<byte[]> keys = IntStream.range(0, READS)
                 .mapToObj(read -> kind.key(read * kind.entities / READS * 2 + 1, read))
                 .toList();
         // This also loads classes, whose bytes would count.
-        assertThat(IntStream.range(0, 20).mapToObj(field -> engine.get(kind.key(0, field))))
+        assertThat(IntStream.range(0, 20).mapToObj(field -> engine.reader().get(kind.key(0, field))))
                 .anyMatch(value -> value != null);
         assertThat(bytesRead()).isPositive();
         long before = bytesRead();
         int found = 0;
         for (byte[] key : keys) {
-            found += engine.get(key) == null ? 0 : 1;
+            found += engine.reader().get(key) == null ? 0 : 1;
         }
         long bytes = (bytesRead() - before) / READS;
         LOG.info("{}: {} bytes per missing entity", kind, bytes);
@@ -137,13 +139,20 @@ final class TableCostTest {
     }
 
     private static void overwriteRow(Engine engine, TableKind kind) {
-        engine.apply(
-                engine.appliedDecree() + 1, List.of(new RowChange(kind.key(2, 0), StoredValue.of(0, 0, new byte[1]))));
+        engine.writer()
+                .apply(
+                        engine.status().appliedDecree() + 1,
+                        List.of(new RowChange(kind.key(2, 0), StoredValue.of(0, 0, new byte[1]))));
     }
 
     private static void publish(Engine engine, LoadMode mode, List<Path> files) {
-        long loadId = engine.publishedLoadId() + 1;
-        engine.publish(engine.appliedDecree() + 1, 1_800_000_000_000L, new Publish(loadId, mode, loadId, ""), files);
+        long loadId = engine.status().publishedLoadId() + 1;
+        engine.writer()
+                .publish(
+                        engine.status().appliedDecree() + 1,
+                        1_800_000_000_000L,
+                        new Publish(loadId, mode, loadId, ""),
+                        files);
     }
 
     private Engine open(boolean allowsBehind) {

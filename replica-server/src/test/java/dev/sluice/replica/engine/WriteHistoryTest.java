@@ -57,10 +57,11 @@ final class WriteHistoryTest {
             long replacedAtMs = partition.timeMs;
 
             partition.mark(replacedAtMs, 0);
-            assertThat(RollbackCheck.of(partition.engine, 0, 10))
+            assertThat(RollbackCheck.of(partition.engine.status(), 0, 10))
                     .isEqualTo(new RollbackCheck(0, 0, false, replacedAtMs, null));
             partition.mark(replacedAtMs + 1, 0);
-            assertThat(RollbackCheck.of(partition.engine, 0, 10).refusal()).contains("reaches back only to");
+            assertThat(RollbackCheck.of(partition.engine.status(), 0, 10).refusal())
+                    .contains("reaches back only to");
         }
     }
 
@@ -80,12 +81,12 @@ final class WriteHistoryTest {
             Publish publish = new Publish(7, LoadMode.REPLACE, 1, "");
             List<Path> staged =
                     List.of(Ssts.write(parent.resolve("set.sst"), List.of(put("a", "loaded"), put("b", "loaded"))));
-            engine.markHistory(1, 1_000, START);
-            engine.markHistory(2, 2_000, new HistoryMark(true, 0, 7, 2_000));
-            engine.apply(3, 2_000, List.of(put("a", "early")));
-            engine.preparePublish(publish, staged);
-            engine.apply(4, 3_000, List.of(remove("a"), put("c", "v".repeat(5 << 20))));
-            engine.publish(5, 4_000, publish, staged);
+            engine.writer().markHistory(1, 1_000, START);
+            engine.writer().markHistory(2, 2_000, new HistoryMark(true, 0, 7, 2_000));
+            engine.writer().apply(3, 2_000, List.of(put("a", "early")));
+            engine.staging().preparePublish(publish, staged);
+            engine.writer().apply(4, 3_000, List.of(remove("a"), put("c", "v".repeat(5 << 20))));
+            engine.writer().publish(5, 4_000, publish, staged);
 
             assertThat(rows(engine).keySet()).containsExactly("b", "c");
         }
@@ -96,7 +97,7 @@ final class WriteHistoryTest {
         SplittableRandom random = new SplittableRandom(1);
         try (RocksEngineFactory factory = new RocksEngineFactory(EngineOptions.DEFAULT);
                 Engine engine = factory.open(parent.resolve("engine"))) {
-            engine.markHistory(1, 1_000, START);
+            engine.writer().markHistory(1, 1_000, START);
             for (int second = 2; second < 42; second++) {
                 List<RowChange> rows = new ArrayList<>();
                 for (int i = 0; i < 10; i++) {
@@ -104,16 +105,19 @@ final class WriteHistoryTest {
                     random.nextBytes(value);
                     rows.add(new RowChange(new byte[] {(byte) i}, value));
                 }
-                engine.apply(engine.appliedDecree() + 1, second * 1_000L, rows);
-                engine.markHistory(
-                        engine.appliedDecree() + 1,
-                        second * 1_000L,
-                        new HistoryMark(true, (second - 2) * 1_000L, 0, 0));
-                engine.flush();
+                engine.writer().apply(engine.status().appliedDecree() + 1, second * 1_000L, rows);
+                engine.writer()
+                        .markHistory(
+                                engine.status().appliedDecree() + 1,
+                                second * 1_000L,
+                                new HistoryMark(true, (second - 2) * 1_000L, 0, 0));
+                engine.maintenance().flush();
             }
             // 4 MB were recorded.
-            await().until(() ->
-                    engine.storedFiles().stream().mapToLong(StoredFile::bytes).sum() < 1_500_000);
+            await().until(() -> engine.maintenance().storedFiles().stream()
+                            .mapToLong(StoredFile::bytes)
+                            .sum()
+                    < 1_500_000);
         }
     }
 
@@ -123,13 +127,15 @@ final class WriteHistoryTest {
         new SplittableRandom(1).nextBytes(value);
         try (RocksEngineFactory factory = new RocksEngineFactory(EngineOptions.DEFAULT);
                 Engine engine = factory.open(parent.resolve("engine"))) {
-            engine.markHistory(1, 1_000, START);
-            engine.apply(2, 2_000, List.of(new RowChange(new byte[] {1}, value)));
-            engine.flush();
-            engine.markHistory(3, 3_000, new HistoryMark(false, 0, 0, 0));
-            engine.flush();
-            await().until(() ->
-                    engine.storedFiles().stream().mapToLong(StoredFile::bytes).sum() < 1_500_000);
+            engine.writer().markHistory(1, 1_000, START);
+            engine.writer().apply(2, 2_000, List.of(new RowChange(new byte[] {1}, value)));
+            engine.maintenance().flush();
+            engine.writer().markHistory(3, 3_000, new HistoryMark(false, 0, 0, 0));
+            engine.maintenance().flush();
+            await().until(() -> engine.maintenance().storedFiles().stream()
+                            .mapToLong(StoredFile::bytes)
+                            .sum()
+                    < 1_500_000);
         }
     }
 
@@ -141,7 +147,7 @@ final class WriteHistoryTest {
             partition.load(LoadMode.MERGE, Partition.START_MS + 1, put("b", "loaded"));
 
             assertThat(rows(partition.engine)).isEqualTo(Map.of("a", "written", "b", "loaded"));
-            assertThat(partition.engine.servingPeriods()).isEqualTo(ServingPeriods.none());
+            assertThat(partition.engine.status().servingPeriods()).isEqualTo(ServingPeriods.none());
         }
     }
 
@@ -164,18 +170,20 @@ final class WriteHistoryTest {
         try (Partition partition = new Partition()) {
             partition.load(LoadMode.REPLACE, 0, put("a", "loaded"));
             partition.write(put("a", "written"));
-            RollbackCheck ordinary = RollbackCheck.of(partition.engine, 0, 10);
+            RollbackCheck ordinary = RollbackCheck.of(partition.engine.status(), 0, 10);
             assertThat(ordinary.writes()).isOne();
             assertThat(ordinary.refusal()).isNull();
 
             partition.load(LoadMode.MERGE, 0, put("b", "merged"));
-            assertThat(RollbackCheck.of(partition.engine, 0, 10).refusal()).contains("were merged");
+            assertThat(RollbackCheck.of(partition.engine.status(), 0, 10).refusal())
+                    .contains("were merged");
 
             partition.rollBack(0);
             partition.rollBack(1);
             partition.isUpgraded = true;
             partition.mark(0, 0);
-            assertThat(RollbackCheck.of(partition.engine, 0, 10).refusal()).contains("reaches back only to");
+            assertThat(RollbackCheck.of(partition.engine.status(), 0, 10).refusal())
+                    .contains("reaches back only to");
         }
     }
 
@@ -186,10 +194,12 @@ final class WriteHistoryTest {
             partition.load(LoadMode.REPLACE, 0);
             partition.write(put("a", "written"));
             partition.load(LoadMode.REPLACE, partition.timeMs + 1, put("a", "exported"));
-            assertThat(RollbackCheck.of(partition.engine, 0, 10).refusal()).contains("a later replace has superseded");
+            assertThat(RollbackCheck.of(partition.engine.status(), 0, 10).refusal())
+                    .contains("a later replace has superseded");
 
             partition.rollBack(1);
-            assertThat(RollbackCheck.of(partition.engine, 0, 10).refusal()).isNull();
+            assertThat(RollbackCheck.of(partition.engine.status(), 0, 10).refusal())
+                    .isNull();
         }
     }
 
@@ -198,13 +208,13 @@ final class WriteHistoryTest {
         byte[] key = {1};
         try (Partition partition = new Partition()) {
             partition.write(new RowChange(key, StoredValue.of(5, 0, new byte[100])));
-            partition.engine.removeExpired(List.of(key), 6);
-            assertThat(partition.engine.get(key)).hasSize(StoredValue.HEADER_BYTES);
+            partition.engine.maintenance().removeExpired(List.of(key), 6);
+            assertThat(partition.engine.reader().get(key)).hasSize(StoredValue.HEADER_BYTES);
 
             partition.timeMs += 5_000;
             partition.mark(partition.timeMs, 0);
-            partition.engine.removeExpired(List.of(key), 6);
-            assertThat(partition.engine.get(key)).isNull();
+            partition.engine.maintenance().removeExpired(List.of(key), 6);
+            assertThat(partition.engine.reader().get(key)).isNull();
         }
     }
 
@@ -234,7 +244,8 @@ final class WriteHistoryTest {
             partition.write(put("b", "written"));
             partition.hasLedger = true;
 
-            assertThat(WriteLedger.of(partition.engine).oldestAsOfMs(partition.engine.history()))
+            assertThat(WriteLedger.of(partition.engine.status())
+                            .oldestAsOfMs(partition.engine.status().history()))
                     .isLessThan(asOfMs);
             partition.load(LoadMode.REPLACE, asOfMs, put("a", "exported"));
             assertThat(rows(partition.engine)).isEqualTo(Map.of("a", "exported", "b", "written"));
@@ -251,9 +262,11 @@ final class WriteHistoryTest {
             partition.load(LoadMode.REPLACE, asOfMs, put("a", "exported"));
             partition.write(put("b", "written"));
 
-            assertThat(WriteLedger.of(partition.engine).oldestAsOfMs(partition.engine.history()))
+            assertThat(WriteLedger.of(partition.engine.status())
+                            .oldestAsOfMs(partition.engine.status().history()))
                     .isEqualTo(asOfMs);
-            assertThat(RollbackCheck.of(partition.engine, 0, 11).refusal()).isNull();
+            assertThat(RollbackCheck.of(partition.engine.status(), 0, 11).refusal())
+                    .isNull();
         }
     }
 
@@ -266,10 +279,10 @@ final class WriteHistoryTest {
                 long asOfMs = partition.timeMs + 1;
                 partition.write(put("b", "after the export"));
                 partition.load(LoadMode.REPLACE, asOfMs);
-                partition.engine.dropGeneration(night - 2);
+                partition.engine.maintenance().dropGeneration(night - 2);
             }
 
-            assertThat(partition.engine.servingPeriods().encode()).hasSizeLessThan(1_000);
+            assertThat(partition.engine.status().servingPeriods().encode()).hasSizeLessThan(1_000);
         }
     }
 
@@ -286,8 +299,9 @@ final class WriteHistoryTest {
                 partition.mark(partition.timeMs, 0);
             }
 
-            assertThat(partition.engine.servingPeriods().encode()).hasSizeLessThan(hasLedger ? 600 : 400);
-            assertThat(RollbackCheck.of(partition.engine, 0, 10).writes()).isEqualTo(15);
+            assertThat(partition.engine.status().servingPeriods().encode()).hasSizeLessThan(hasLedger ? 600 : 400);
+            assertThat(RollbackCheck.of(partition.engine.status(), 0, 10).writes())
+                    .isEqualTo(15);
         }
     }
 
@@ -303,17 +317,17 @@ final class WriteHistoryTest {
         private long loadId = 1;
 
         Partition() {
-            engine.markHistory(1, timeMs, START);
+            engine.writer().markHistory(1, timeMs, START);
         }
 
         void write(RowChange... rows) {
-            engine.apply(engine.appliedDecree() + 1, tick(), List.of(rows));
+            engine.writer().apply(engine.status().appliedDecree() + 1, tick(), List.of(rows));
         }
 
         void mark(long trimBeforeMs, long pinFromMs) {
             HistoryMark mark =
                     new HistoryMark(true, trimBeforeMs, pinFromMs == 0 ? 0 : loadId, pinFromMs, isUpgraded, hasLedger);
-            engine.markHistory(engine.appliedDecree() + 1, tick(), mark);
+            engine.writer().markHistory(engine.status().appliedDecree() + 1, tick(), mark);
         }
 
         /** @param asOfMs 0 keeps no writes */
@@ -331,11 +345,12 @@ final class WriteHistoryTest {
 
         private void publish(LoadMode mode, String digest, List<Path> staged) {
             Publish publish = new Publish(loadId, mode, loadId, digest);
-            engine.publish(
-                    engine.appliedDecree() + 1,
-                    tick(),
-                    hasLedger ? publish.keepingLedger() : isUpgraded ? publish.trackingPeriods() : publish,
-                    staged);
+            engine.writer()
+                    .publish(
+                            engine.status().appliedDecree() + 1,
+                            tick(),
+                            hasLedger ? publish.keepingLedger() : isUpgraded ? publish.trackingPeriods() : publish,
+                            staged);
             loadId++;
         }
 

@@ -169,7 +169,7 @@ final class EntitySummaryTest {
                     new TableValueCodec(ValueFormat.V1, 0),
                     new ExpiryRules(null, true, DefaultTtlMode.NEW_KEYS),
                     bytes -> {});
-            write.evaluateEarly(engine, nowMs - clockLagMs);
+            write.evaluateEarly(engine.reader(), nowMs - clockLagMs);
             List<RowChange> rows = write.accept();
             apply(rows);
             EntityExpiry.clientWrites(rows)
@@ -198,7 +198,7 @@ final class EntitySummaryTest {
         }
 
         private void apply(List<RowChange> rows) {
-            engine.apply(engine.appliedDecree() + 1, nowMs, rows);
+            engine.writer().apply(engine.status().appliedDecree() + 1, nowMs, rows);
             rows.forEach(row -> served.put(row.key(), row));
             served.values().removeIf(row -> row.value() == null || row.deletesEntity() || EntityExpiry.isMarker(row));
         }

@@ -12,6 +12,7 @@ import dev.sluice.common.rpc.LimitExceededException;
 import dev.sluice.common.time.testing.VirtualTime;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineException;
+import dev.sluice.replica.engine.EngineReader;
 import dev.sluice.replica.engine.EngineSnapshot;
 import dev.sluice.replica.engine.testing.InMemoryEngineFactory;
 import dev.sluice.replica.mutation.Change.RowChange;
@@ -59,19 +60,19 @@ class ScansTest {
         ScanResponse first = open(1);
         time.advance(299_000);
         scans.expire(gpid -> true);
-        ScanResponse second = scans.continueScan(GPID, engine, rules, first.getContextId(), UNLIMITED);
+        ScanResponse second = scans.continueScan(GPID, engine.reader(), rules, first.getContextId(), UNLIMITED);
         assertThat(second.getError()).isZero();
 
         time.advance(299_000);
         scans.expire(gpid -> true);
-        ScanResponse third = scans.continueScan(GPID, engine, rules, second.getContextId(), UNLIMITED);
+        ScanResponse third = scans.continueScan(GPID, engine.reader(), rules, second.getContextId(), UNLIMITED);
         assertThat(third.getError()).isZero();
         assertThat(third.getContextId()).isEqualTo(-1);
 
         ScanResponse left = open(1);
         time.advance(301_000);
         scans.expire(gpid -> true);
-        assertThat(scans.continueScan(GPID, engine, rules, left.getContextId(), UNLIMITED)
+        assertThat(scans.continueScan(GPID, engine.reader(), rules, left.getContextId(), UNLIMITED)
                         .getError())
                 .isEqualTo(NOT_FOUND);
     }
@@ -81,10 +82,10 @@ class ScansTest {
         fill(3);
         Engine another = engines.open(Path.of("/replica/another"));
 
-        assertThat(scans.continueScan(new Gpid(1, 1), engine, rules, open(1).getContextId(), UNLIMITED)
+        assertThat(scans.continueScan(new Gpid(1, 1), engine.reader(), rules, open(1).getContextId(), UNLIMITED)
                         .getError())
                 .isEqualTo(NOT_FOUND);
-        assertThat(scans.continueScan(GPID, another, rules, open(1).getContextId(), UNLIMITED)
+        assertThat(scans.continueScan(GPID, another.reader(), rules, open(1).getContextId(), UNLIMITED)
                         .getError())
                 .isEqualTo(NOT_FOUND);
     }
@@ -94,12 +95,12 @@ class ScansTest {
         fill(5);
         int expired = StoredValue.expiryNow(time.wallMs()) - 1;
         byte[] key = StoredKey.of("old".getBytes(UTF_8), new byte[0]);
-        engine.apply(2, List.of(new RowChange(key, StoredValue.of(expired, 0, new byte[] {1}))));
+        engine.writer().apply(2, List.of(new RowChange(key, StoredValue.of(expired, 0, new byte[] {1}))));
         RequestCounts counts = new RequestCounts(0);
         GetScannerRequest request = request(100)
                 .setHashKeyFilterType(FilterType.FT_MATCH_ANYWHERE)
                 .setHashKeyFilterPattern(Blob.of("3".getBytes(UTF_8)));
-        assertThat(scans.open(GPID, counts, engine, engine, rules, request, UNLIMITED)
+        assertThat(scans.open(GPID, counts, engine.reader(), engine.reader(), rules, request, UNLIMITED)
                         .getKvs())
                 .hasSize(1);
         assertThat(counts.filteredRows().total()).isEqualTo(4);
@@ -113,7 +114,8 @@ class ScansTest {
         scans.end(new Gpid(1, 1));
         scans.end(GPID);
 
-        assertThat(scans.continueScan(GPID, engine, rules, context, UNLIMITED).getError())
+        assertThat(scans.continueScan(GPID, engine.reader(), rules, context, UNLIMITED)
+                        .getError())
                 .isEqualTo(NOT_FOUND);
     }
 
@@ -122,7 +124,7 @@ class ScansTest {
     @ValueSource(strings = {"cursor", "seek"})
     void aScanThatCannotBeginLeavesNothingOpen(String damaged) throws InterruptedException {
         fill(3);
-        Engine failing = failing(Engine.class, engine, damaged);
+        EngineReader failing = failing(EngineReader.class, engine.reader(), damaged);
         assertThatThrownBy(() -> scans.open(GPID, new RequestCounts(0), failing, failing, rules, request(1), UNLIMITED))
                 .hasMessage("block 7 is damaged");
 
@@ -151,9 +153,11 @@ class ScansTest {
             assertThat(open(1).getError()).isZero();
         }
 
-        assertThat(scans.continueScan(GPID, engine, rules, oldest, UNLIMITED).getError())
+        assertThat(scans.continueScan(GPID, engine.reader(), rules, oldest, UNLIMITED)
+                        .getError())
                 .isEqualTo(NOT_FOUND);
-        assertThat(scans.continueScan(GPID, engine, rules, next, UNLIMITED).getError())
+        assertThat(scans.continueScan(GPID, engine.reader(), rules, next, UNLIMITED)
+                        .getError())
                 .isZero();
     }
 
@@ -164,26 +168,46 @@ class ScansTest {
                 AppRules.of(new AppDescription(1, "t", 2, 3, Map.of("replica.split.validate_partition_hash", "true")));
         AppRules plain = AppRules.of(new AppDescription(1, "t", 2, 3, Map.of()));
 
-        int own = scans.open(GPID, new RequestCounts(0), engine, engine, validating, request(100), UNLIMITED)
+        int own = scans.open(
+                        GPID,
+                        new RequestCounts(0),
+                        engine.reader(),
+                        engine.reader(),
+                        validating,
+                        request(100),
+                        UNLIMITED)
                 .getKvs()
                 .size();
         assertThat(own).isBetween(1, 39);
         int others = scans.open(
-                        new Gpid(1, 1), new RequestCounts(0), engine, engine, validating, request(100), UNLIMITED)
+                        new Gpid(1, 1),
+                        new RequestCounts(0),
+                        engine.reader(),
+                        engine.reader(),
+                        validating,
+                        request(100),
+                        UNLIMITED)
                 .getKvs()
                 .size();
         assertThat(own + others).isEqualTo(40);
         assertThat(scans.open(
                                 GPID,
                                 new RequestCounts(0),
-                                engine,
-                                engine,
+                                engine.reader(),
+                                engine.reader(),
                                 validating,
                                 request(100).setValidatePartitionHash(false),
                                 UNLIMITED)
                         .getKvs())
                 .hasSize(40);
-        assertThat(scans.open(GPID, new RequestCounts(0), engine, engine, plain, request(100), UNLIMITED)
+        assertThat(scans.open(
+                                GPID,
+                                new RequestCounts(0),
+                                engine.reader(),
+                                engine.reader(),
+                                plain,
+                                request(100),
+                                UNLIMITED)
                         .getKvs())
                 .hasSize(40);
     }
@@ -215,10 +239,11 @@ class ScansTest {
             }
         };
 
-        ScanResponse first = scans.open(GPID, new RequestCounts(0), engine, engine, rules, request(100), scarce);
-        assertThatThrownBy(() -> scans.continueScan(GPID, engine, rules, first.getContextId(), scarce))
+        ScanResponse first =
+                scans.open(GPID, new RequestCounts(0), engine.reader(), engine.reader(), rules, request(100), scarce);
+        assertThatThrownBy(() -> scans.continueScan(GPID, engine.reader(), rules, first.getContextId(), scarce))
                 .isInstanceOf(LimitExceededException.class);
-        ScanResponse rest = scans.continueScan(GPID, engine, rules, first.getContextId(), UNLIMITED);
+        ScanResponse rest = scans.continueScan(GPID, engine.reader(), rules, first.getContextId(), UNLIMITED);
 
         assertThat(first.getKvs()).hasSize(2);
         assertThat(rest.getKvs()).hasSize(3).doesNotContainAnyElementsOf(first.getKvs());
@@ -232,14 +257,14 @@ class ScansTest {
         GetScannerRequest request = request(1).setStopKey(Blob.of(stopKey));
         List<Long> ids = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
-            ids.add(scans.open(GPID, new RequestCounts(0), engine, engine, rules, request, UNLIMITED)
+            ids.add(scans.open(GPID, new RequestCounts(0), engine.reader(), engine.reader(), rules, request, UNLIMITED)
                     .getContextId());
             time.advance(1);
         }
 
         assertThat(ids)
-                .extracting(id ->
-                        scans.continueScan(GPID, engine, rules, id, UNLIMITED).getError())
+                .extracting(id -> scans.continueScan(GPID, engine.reader(), rules, id, UNLIMITED)
+                        .getError())
                 .containsExactly(NOT_FOUND, 0, 0);
     }
 
@@ -251,13 +276,14 @@ class ScansTest {
                 .setStartInclusive(false)
                 .setFullScan(false);
 
-        assertThat(scans.open(GPID, new RequestCounts(0), engine, engine, rules, resumed, UNLIMITED)
+        assertThat(scans.open(GPID, new RequestCounts(0), engine.reader(), engine.reader(), rules, resumed, UNLIMITED)
                         .getKvs())
                 .hasSize(3);
     }
 
     private ScanResponse open(int batchSize) {
-        return scans.open(GPID, new RequestCounts(0), engine, engine, rules, request(batchSize), UNLIMITED);
+        return scans.open(
+                GPID, new RequestCounts(0), engine.reader(), engine.reader(), rules, request(batchSize), UNLIMITED);
     }
 
     private static GetScannerRequest request(int batchSize) {
@@ -275,6 +301,6 @@ class ScansTest {
             byte[] key = StoredKey.of(("k" + i).getBytes(UTF_8), new byte[0]);
             changes.add(new RowChange(key, StoredValue.of(0, 0, new byte[] {1})));
         }
-        engine.apply(1, changes);
+        engine.writer().apply(1, changes);
     }
 }

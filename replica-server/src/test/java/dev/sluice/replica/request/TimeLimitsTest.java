@@ -69,7 +69,7 @@ class TimeLimitsTest {
             byte[] sortKey = ByteBuffer.allocate(Integer.BYTES).putInt(i).array();
             changes.add(new RowChange(StoredKey.of(HASH_KEY, sortKey), StoredValue.of(0, 0, new byte[] {1})));
         }
-        engine.apply(1, changes);
+        engine.writer().apply(1, changes);
     }
 
     @Test
@@ -101,7 +101,7 @@ class TimeLimitsTest {
                         StoredKey.of(HASH_KEY, sortKey), i % 2 == 0 ? Tombstone.value() : DeletionMark.value()));
             }
         }
-        engine.apply(2, deletes);
+        engine.writer().apply(2, deletes);
         assertThat(multiGet(AppRules.of(null), false).getError()).isEqualTo(StatusCode.INCOMPLETE);
 
         time.stands = true;
@@ -125,13 +125,19 @@ class TimeLimitsTest {
     @Test
     void aSlowScanBatchEndsEarlyAndTheNextResumesAfterIt() {
         try (Scans scans = new Scans(time, LIMITS)) {
-            ScanResponse batch =
-                    scans.open(GPID, new RequestCounts(0), engine, engine, AppRules.of(null), request(), UNLIMITED);
+            ScanResponse batch = scans.open(
+                    GPID,
+                    new RequestCounts(0),
+                    engine.reader(),
+                    engine.reader(),
+                    AppRules.of(null),
+                    request(),
+                    UNLIMITED);
             assertThat(batch.getKvs()).hasSizeBetween(1, ROWS - 1);
             int rows = batch.getKvs().size();
             time.stands = true;
             while (batch.getContextId() >= 0) {
-                batch = scans.continueScan(GPID, engine, AppRules.of(null), batch.getContextId(), UNLIMITED);
+                batch = scans.continueScan(GPID, engine.reader(), AppRules.of(null), batch.getContextId(), UNLIMITED);
                 assertThat(batch.getError()).isZero();
                 rows += batch.getKvs().size();
             }
@@ -145,7 +151,7 @@ class TimeLimitsTest {
                 .setStartInclusive(true)
                 .setStopInclusive(true)
                 .setReverse(reverse);
-        try (EngineSnapshot snapshot = engine.snapshot()) {
+        try (EngineSnapshot snapshot = engine.reader().snapshot()) {
             return new MultiGet(
                             request,
                             rules,

@@ -44,7 +44,7 @@ final class ApplierTest implements Applier.Listener, Applier.DiskListener {
             time.advance(1);
 
             assertThat(applier.isBehind()).isFalse();
-            assertThat(engine.appliedDecree()).isEqualTo(decree);
+            assertThat(engine.status().appliedDecree()).isEqualTo(decree);
         }
     }
 
@@ -61,7 +61,7 @@ final class ApplierTest implements Applier.Listener, Applier.DiskListener {
             applier.apply(mutation(1, PUBLISH), () -> {});
             time.advance(10_000);
 
-            assertThat(engine.publishedLoadId()).isEqualTo(7);
+            assertThat(engine.status().publishedLoadId()).isEqualTo(7);
             assertThat(applier.isBehind()).isFalse();
         }
     }

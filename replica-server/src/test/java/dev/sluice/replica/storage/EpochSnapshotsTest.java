@@ -96,7 +96,7 @@ final class EpochSnapshotsTest {
 
     private EngineSnapshot open() {
         opened++;
-        return engine.snapshot();
+        return engine.reader().snapshot();
     }
 
     private List<Long> readable() {

@@ -62,7 +62,7 @@ final class FlusherTest {
                         throw new IllegalStateException("a busy disk is neither damage nor a failure", broken);
                     },
                     () -> Long.MAX_VALUE);
-            engine.apply(1, List.of());
+            engine.writer().apply(1, List.of());
             flusher.flushSoon(1);
             for (int tick = 0; tick < 100; tick++) {
                 flusher.onTick(engine);
@@ -102,9 +102,9 @@ final class FlusherTest {
                     () -> Long.MAX_VALUE);
             for (int decree = 1; decree <= 8; decree++) {
                 flusher.onAppended(mebibyte(decree));
-                engine.apply(decree, List.of());
+                engine.writer().apply(decree, List.of());
                 if (decree == 6) {
-                    engine.flush();
+                    engine.maintenance().flush();
                 }
             }
             assertThat(room.unflushedBytes()).isGreaterThan(8 << 20);
@@ -232,7 +232,7 @@ final class FlusherTest {
                 throw error;
             }
         });
-        engine.apply(last + 1, List.of());
+        engine.writer().apply(last + 1, List.of());
         flusher.onAppended(mebibyte(last + 1));
         flusher.flushSoon(last + 1);
         flusher.onTick(engine);

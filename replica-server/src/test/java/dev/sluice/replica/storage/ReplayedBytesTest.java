@@ -34,8 +34,8 @@ class ReplayedBytesTest {
 
         node.time.advance(node.settings.flushIntervalMs() + 1_000);
         assertThat(node.disks.unflushedBytes()).isZero();
-        assertThat(node.replica(P).engine().durableDecree())
-                .isEqualTo(node.replica(P).engine().appliedDecree());
+        assertThat(node.replica(P).engine().status().durableDecree())
+                .isEqualTo(node.replica(P).engine().status().appliedDecree());
 
         endWithoutFlush(node);
         node.restart(false, false, DISK1);

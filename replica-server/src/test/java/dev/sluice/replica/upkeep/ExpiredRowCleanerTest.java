@@ -82,8 +82,9 @@ class ExpiredRowCleanerTest {
         var engine = node.replica(P).engine();
         node.put(P, key("k"), fresh);
 
-        assertThat(engine.removeExpired(List.of(key("k"), key("absent")), now)).isZero();
-        assertThat(engine.get(key("k"))).isEqualTo(fresh);
+        assertThat(engine.maintenance().removeExpired(List.of(key("k"), key("absent")), now))
+                .isZero();
+        assertThat(engine.reader().get(key("k"))).isEqualTo(fresh);
     }
 
     @Test
@@ -203,13 +204,14 @@ class ExpiredRowCleanerTest {
         try (RocksEngineFactory factory = new RocksEngineFactory(EngineOptions.DEFAULT);
                 Engine engine = factory.open(directory, false)) {
             byte[] value = StoredValue.of(StoredValue.NEVER, 0, new byte[100]);
-            engine.apply(
-                    1,
-                    0,
-                    IntStream.range(0, 8_000)
-                            .mapToObj(i -> new RowChange(StoredKey.of(key("row" + i), key("")), value))
-                            .toList());
-            engine.flush();
+            engine.writer()
+                    .apply(
+                            1,
+                            0,
+                            IntStream.range(0, 8_000)
+                                    .mapToObj(i -> new RowChange(StoredKey.of(key("row" + i), key("")), value))
+                                    .toList());
+            engine.maintenance().flush();
             long before = factory.blockCacheBytesUsed();
 
             var found = ExpiredRowCleaner.find(

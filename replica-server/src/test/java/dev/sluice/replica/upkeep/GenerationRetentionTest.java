@@ -31,9 +31,9 @@ class GenerationRetentionTest {
         Engine engine = node.replica(P).engine();
         for (long load = 1; load <= 3; load++) {
             Publish replacement = new Publish(load, LoadMode.REPLACE, load, "digest");
-            engine.publish(engine.appliedDecree() + 1, replacement, List.of());
+            engine.writer().publish(engine.status().appliedDecree() + 1, replacement, List.of());
         }
-        engine.flush();
+        engine.maintenance().flush();
 
         node.restart(false, false, DISK1);
         node.time.advance(10_000);
@@ -138,8 +138,8 @@ class GenerationRetentionTest {
 
     private static void publish(OneNode node, Publish publish) {
         Engine engine = node.replica(P).engine();
-        engine.publish(engine.appliedDecree() + 1, publish, List.of());
-        engine.flush();
+        engine.writer().publish(engine.status().appliedDecree() + 1, publish, List.of());
+        engine.maintenance().flush();
     }
 
     private static OneNode keepingFor100Seconds() throws IOException {
@@ -159,6 +159,6 @@ class GenerationRetentionTest {
     }
 
     private static List<GenerationInfo> generations(OneNode node) {
-        return node.replica(P).engine().generations();
+        return node.replica(P).engine().status().generations();
     }
 }

@@ -216,7 +216,10 @@ class ReplicaCompactionTest {
     @Test
     void aCompletionTimeInTheFutureDelaysNoCompaction() {
         sendDirective(Map.of());
-        node.replica(P).engine().recordCompaction(new CompactionMark(3, node.time.wallMs() / 1000 + 1_000_000));
+        node.replica(P)
+                .engine()
+                .compaction()
+                .recordCompaction(new CompactionMark(3, node.time.wallMs() / 1000 + 1_000_000));
         sendDirective(Map.of(TRIGGER, "7"));
         assertThat(view(P).state()).isEqualTo(State.RUNNING);
     }

@@ -31,9 +31,8 @@ import org.rocksdb.Checkpoint;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
 
-/** Removes the expired rows and old generations of an engine, flushes it, builds its entity filter, and copies and verifies its files. See
- * {@link EngineMaintenance}. */
-public final class RocksMaintenance {
+/** Removes the expired rows and old generations of an engine, flushes it, builds its entity filter, and copies and verifies its files. */
+public final class RocksMaintenance implements EngineMaintenance {
     private final Guarded<Parts> parts;
     private final Generations generations;
     private final AppliedState applied;
@@ -62,6 +61,7 @@ public final class RocksMaintenance {
         this.steps = steps;
     }
 
+    @Override
     public int removeExpired(List<byte[]> keys, int expiryNow) {
         try (Pin<Parts> open = parts.pin();
                 Pin<Family> pin = generations.pinCurrent();
@@ -97,22 +97,27 @@ public final class RocksMaintenance {
         }
     }
 
+    @Override
     public void prefetchRemoval(List<byte[]> keys) {
         parts.call("the write history cannot be read", open -> open.history().findRecorded(keys));
     }
 
+    @Override
     public long firstKnownExpiry() {
         return expiries.firstKnown();
     }
 
+    @Override
     public long firstExpiry() {
         return expiries.first();
     }
 
+    @Override
     public void beginExpiryScan() {
         expiries.onScanStarted();
     }
 
+    @Override
     public boolean endExpiryScan(long firstSeen) {
         return expiries.onScanEnded(firstSeen)
                 && parts.call("the first expiry cannot be recorded", open -> {
@@ -124,6 +129,7 @@ public final class RocksMaintenance {
                 });
     }
 
+    @Override
     public long flush() {
         return parts.call("the engine cannot be flushed", open -> {
             steps.reached(Step.BEFORE_FLUSH);
@@ -148,6 +154,7 @@ public final class RocksMaintenance {
         }
     }
 
+    @Override
     public long checkpoint(Path target) {
         return parts.call("a RocksDB checkpoint cannot be created in " + target, open -> {
             publishing.lock();
@@ -178,11 +185,13 @@ public final class RocksMaintenance {
         }
     }
 
+    @Override
     public List<StoredFile> storedFiles() {
         return parts.call(
                 "the engine's files cannot be listed", open -> open.verifier().list(generations.ids()));
     }
 
+    @Override
     public void verify(Path file) {
         try (Pin<Parts> pin = parts.pin()) {
             pin.get().verifier().verify(file);
@@ -206,10 +215,12 @@ public final class RocksMaintenance {
         }
     }
 
+    @Override
     public boolean isEntityFilterDue() {
         return generations.current().filter().isDue();
     }
 
+    @Override
     public boolean buildEntityFilter(BooleanSupplier isTimeUp) {
         return parts.callOnCurrent(
                 generations,
@@ -217,6 +228,7 @@ public final class RocksMaintenance {
                 (open, current) -> current.generation().filter().build(current, isTimeUp));
     }
 
+    @Override
     public boolean dropGeneration(long id) {
         return parts.call("generation " + id + " cannot be dropped", open -> {
             publishing.lock();
@@ -236,6 +248,7 @@ public final class RocksMaintenance {
         });
     }
 
+    @Override
     public Optional<EngineException> findBackgroundDamage() {
         try (Pin<Parts> pin = parts.tryPin()) {
             if (pin != null) {

@@ -40,7 +40,7 @@ import org.rocksdb.WriteBatch;
  * crash are outside the ingested key ranges, because RocksDB flushes overlapping ones before it ingests. Replaying them after the ingest
  * therefore gives the same result.
  */
-public final class RocksWriter {
+public final class RocksWriter implements EngineWriter {
     private final Guarded<Parts> parts;
     private final Path directory;
     private final Generations generations;
@@ -73,6 +73,7 @@ public final class RocksWriter {
         this.steps = steps;
     }
 
+    @Override
     public void expectSortedRows() {
         try (Pin<Family> target = generations.pinCurrent()) {
             target.get().holdStallLimits();
@@ -81,6 +82,7 @@ public final class RocksWriter {
         }
     }
 
+    @Override
     public void apply(long decree, long timeMs, List<RowChange> rows) {
         requireNext(decree);
         try (Pin<Parts> pin = parts.pin();
@@ -128,6 +130,7 @@ public final class RocksWriter {
         }
     }
 
+    @Override
     public void mark(long decree, long newEpoch) {
         requireNext(decree);
         try (Pin<Parts> pin = parts.pin();
@@ -144,6 +147,7 @@ public final class RocksWriter {
         }
     }
 
+    @Override
     public void markHistory(long decree, long timeMs, HistoryMark mark) {
         requireNext(decree);
         try (Pin<Parts> pin = parts.pin();
@@ -159,6 +163,7 @@ public final class RocksWriter {
         }
     }
 
+    @Override
     public void publish(long decree, long timeMs, Publish publish, List<Path> staged) {
         requireNext(decree);
         try (Pin<Parts> pin = parts.pin();

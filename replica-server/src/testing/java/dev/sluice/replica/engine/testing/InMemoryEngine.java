@@ -4,9 +4,15 @@ import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.replica.engine.Engine;
+import dev.sluice.replica.engine.EngineCompaction;
 import dev.sluice.replica.engine.EngineDigest;
 import dev.sluice.replica.engine.EngineException;
+import dev.sluice.replica.engine.EngineMaintenance;
+import dev.sluice.replica.engine.EngineReader;
 import dev.sluice.replica.engine.EngineSnapshot;
+import dev.sluice.replica.engine.EngineStaging;
+import dev.sluice.replica.engine.EngineStatus;
+import dev.sluice.replica.engine.EngineWriter;
 import dev.sluice.replica.engine.StoredFile;
 import dev.sluice.replica.engine.testing.InMemoryEngineFactory.Step;
 import dev.sluice.replica.history.EntityExpiry;
@@ -40,7 +46,14 @@ import org.jspecify.annotations.Nullable;
  * the decree and the published load id. It flushes before an ingest only if unflushed keys overlap a staged file. Ingested files are
  * hard-linked into its directory and recognized by file identity.
  */
-final class InMemoryEngine implements Engine {
+final class InMemoryEngine
+        implements Engine,
+                EngineReader,
+                EngineStatus,
+                EngineWriter,
+                EngineStaging,
+                EngineMaintenance,
+                EngineCompaction {
     private static final String INGESTED = "ingested";
 
     private final InMemoryEngineFactory factory;
@@ -96,6 +109,36 @@ final class InMemoryEngine implements Engine {
         durable = original.current;
         current = original.current;
         isFork = true;
+    }
+
+    @Override
+    public EngineReader reader() {
+        return this;
+    }
+
+    @Override
+    public EngineStatus status() {
+        return this;
+    }
+
+    @Override
+    public EngineWriter writer() {
+        return this;
+    }
+
+    @Override
+    public EngineStaging staging() {
+        return this;
+    }
+
+    @Override
+    public EngineMaintenance maintenance() {
+        return this;
+    }
+
+    @Override
+    public EngineCompaction compaction() {
+        return this;
     }
 
     @Override
