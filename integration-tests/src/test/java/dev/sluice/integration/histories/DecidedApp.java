@@ -8,6 +8,7 @@ import dev.sluice.bulkload.load.KeepWrites;
 import dev.sluice.bulkload.load.LoadOrder;
 import dev.sluice.bulkload.load.LoadPlan;
 import dev.sluice.bulkload.load.LoadSource;
+import dev.sluice.bulkload.load.RollbackTarget;
 import dev.sluice.common.FormatFeature;
 import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.data.StoredValue;
@@ -176,7 +177,7 @@ final class DecidedApp {
                 LoadGoal.PUBLISH,
                 "",
                 "",
-                Long.toString(target),
+                new RollbackTarget(target).encode(),
                 mode.getValue(),
                 nowMs,
                 2,

@@ -6,11 +6,21 @@ package dev.sluice.replica.history;
  * @param writes the rows that clients wrote or deleted, and their deletes and expiries of entities
  * @param isCountIncomplete true if {@code writes} omits writes from before the engine began to count
  * @param lastWriteMs an upper bound for the time of the last write; 0 if there is none
- * @param lastGuardedMs the same for the writes that a {@code replace} may discard only on request
+ * @param lastGuardedMs the same for {@link GuardedWrites}
  * @param mergedRows the rows and deletes that loads merged
  */
 public record Changes(long writes, boolean isCountIncomplete, long lastWriteMs, long lastGuardedMs, long mergedRows) {
     static final Changes NONE = new Changes(0, false, 0, 0, 0);
+
+    /** An unknown number of writes, none of them after the given time. */
+    static Changes uncountedUntil(long lastWriteMs) {
+        return new Changes(0, true, lastWriteMs, 0, 0);
+    }
+
+    /** True if there are more writes than {@link #writes} says. */
+    boolean hasUncountedWrites() {
+        return isCountIncomplete || (hasWrites() && writes == 0);
+    }
 
     public boolean hasWrites() {
         return lastWriteMs > 0;

@@ -154,23 +154,23 @@ record Format10Periods(long exactSinceMs, long lastMergeMs, List<Period> periods
             boolean merges = publish.mode() != LoadMode.ROLLBACK;
             return new Format10Periods(before.exactSinceMs, merges ? nowMs : before.lastMergeMs, counted);
         }
-        WriteHistory history = engine.history();
-        long keptFromMs = history.isPinnedFor(publish.loadId()) ? history.pinFromMs() : OPEN;
+        Carryover carryover = Carryover.of(publish, engine.history());
+        Format10Periods closed = before.withOpen(open -> open.between(open.startMs(), nowMs));
         Set<Long> kept = engine.generations().stream().map(GenerationInfo::id).collect(Collectors.toSet());
         List<Period> all = new ArrayList<>();
         for (Period each :
-                before.withOpen(open -> open.between(open.startMs(), nowMs)).splitAt(keptFromMs)) {
+                carryover instanceof Carryover.KeepSince keep ? closed.splitAt(keep.fromMs()) : closed.periods) {
             Period period = each.restrictedTo(kept);
-            boolean isCarried = period.isShownBy(from) && period.startMs() >= keptFromMs;
+            boolean isCarried = period.isShownBy(from) && carryover.keepsWriteAt(period.startMs());
             boolean isSuperseded = publish.mode() == LoadMode.REPLACE && !period.isLackedBy(from);
             all.add(period.isLackedBy(to) && (isCarried || isSuperseded) ? period.receivedBy(to, isCarried) : period);
         }
-        List<Period> bounded = compact(all, next.isRecording() ? next.sinceMs() : OPEN, publish.keepsEntitiesDeleted());
+        List<Period> bounded = compact(all, next.reachesBackToMs(), publish.keepsEntitiesDeleted());
         bounded.add(Period.open(to, nowMs));
         // An entity's delete records only the rows that were visible, so the target may lose others that the history
         // still has.
         boolean mayDeleteWrites =
-                publish.mode() == LoadMode.ROLLBACK && keptFromMs != OPEN && publish.keepsEntitiesDeleted();
+                publish.mode() == LoadMode.ROLLBACK && !carryover.discards() && publish.keepsEntitiesDeleted();
         return new Format10Periods(before.exactSinceMs, mayDeleteWrites ? nowMs : before.lastMergeMs, bounded);
     }
 

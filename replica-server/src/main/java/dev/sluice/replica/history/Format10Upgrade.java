@@ -26,7 +26,7 @@ final class Format10Upgrade {
             // Formats 8 and 9 have forgotten the periods that no generation showed.
             Map<Long, Boolean> shownByNone = new HashMap<>();
             engine.generations().forEach(each -> shownByNone.put(each.id(), false));
-            Changes unknown = new Changes(0, true, Math.min(engine.lastWriteMs(), firstMs - 1), 0, 0);
+            Changes unknown = Changes.uncountedUntil(Math.min(engine.lastWriteMs(), firstMs - 1));
             periods.add(new Period(Period.DROPPED, 0, firstMs, unknown, fates(shownByNone, current, hasDiscardedAll)));
         }
         for (Format10Periods.Period each : old.periods()) {
@@ -40,7 +40,7 @@ final class Format10Upgrade {
                             || old.exactSinceMs() > 0
                             || engine.lastWriteMs() >= Math.max(1, each.startMs());
             // A period that precedes the history has no times.
-            long endMs = each.endMs() > 1 ? each.endMs() : history.isRecording() ? history.sinceMs() : Period.OPEN;
+            long endMs = each.endMs() > 1 ? each.endMs() : history.reachesBackToMs();
             long lastMs = hasWrites ? Math.max(1, Math.min(lastWriteMs, endMs - 1)) : 0;
             long guardedMs = engine.guardedWrites().lastMs();
             boolean mayBeGuarded =
@@ -61,7 +61,7 @@ final class Format10Upgrade {
         }
         Map<Long, Long> servedUntilMs = new HashMap<>();
         engine.generations().forEach(each -> servedUntilMs.put(each.id(), switchMs));
-        return new WriteLedger(periods, servedUntilMs, 0, Changes.NONE);
+        return new WriteLedger(periods, servedUntilMs, PublishCounts.NONE);
     }
 
     /** Format 7 knows only that the current generation has the writes since some time. The fate of earlier ones is unknown. */
@@ -75,10 +75,10 @@ final class Format10Upgrade {
             return List.of(
                     new Period(period.generation(), period.startMs(), period.endMs(), period.changes(), unknown));
         }
-        Changes earlier = new Changes(0, true, knownSinceMs - 1, 0, 0);
+        Changes earlier = Changes.uncountedUntil(knownSinceMs - 1);
         return List.of(
                 new Period(period.generation(), period.startMs(), knownSinceMs, earlier, unknown),
-                period.with(knownSinceMs, period.endMs(), period.changes()));
+                period.startingAt(knownSinceMs));
     }
 
     private static Map<Long, Fate> fates(Map<Long, Boolean> shownBy, long current, boolean hasDiscardedAll) {

@@ -6,15 +6,19 @@ import dev.sluice.wire.bulkload.LoadMode;
 import java.util.List;
 
 /**
- * Whether a partition serves writes that a {@code replace} must not discard unasked: those of Redis clients, and entity deletes. The state
- * is computed from mutations alone, so all replicas agree on it.
+ * A <em>guarded write</em> is a write of a Redis client, or the delete of an entity by any client. While a partition
+ * serves one, a {@code replace} is refused unless it says what becomes of writes: {@code --as-of} keeps them, and {@code
+ * --discard-writes} discards them. Other writes are kept and discarded in the same way, but cause no refusal.
  *
- * @param lastMs the time of the newest such write; 0 for none
+ * <p>This record tracks a partition's newest guarded write. It is computed from mutations alone, so all replicas agree.
+ *
+ * @param lastMs the time of the newest guarded write; 0 for none
  * @param supersededBy the first {@code replace} since then that did not keep it; 0 for none
  */
 public record GuardedWrites(long lastMs, long supersededBy) {
     public static final GuardedWrites NONE = new GuardedWrites(0, 0);
 
+    /** The answer of formats up to 10. {@link ServingPeriods#servesGuardedWrites} answers for every format. */
     public boolean areServed() {
         return lastMs > 0 && supersededBy == 0;
     }
@@ -33,7 +37,7 @@ public record GuardedWrites(long lastMs, long supersededBy) {
         if (publish.mode() == LoadMode.ROLLBACK && publish.rollbackTo() < supersededBy) {
             return new GuardedWrites(lastMs, 0);
         }
-        boolean areKept = history.isPinnedFor(publish.loadId()) && history.pinFromMs() <= lastMs;
+        boolean areKept = Carryover.of(publish, history).keepsWriteAt(lastMs);
         return publish.mode() == LoadMode.REPLACE && areServed() && !areKept
                 ? new GuardedWrites(lastMs, publish.loadId())
                 : this;

@@ -42,23 +42,23 @@ public record HistoryPolicy(HistoryStatus engine, int format, long datedSinceMs,
         WriteHistory history = engine.history();
         if (!history.isRecording()) {
             return keepMs > 0 || needsPin()
-                    ? Optional.of(new HistoryMark(true, unwrittenSinceMs.getAsLong(), 0, 0))
+                    ? Optional.of(HistoryMark.start(unwrittenSinceMs.getAsLong()))
                     : Optional.empty();
         }
         if (needsPin()) {
             // Nothing is trimmed while the load lasts, whatever happens to the env.
             return history.isPinnedFor(order.loadId()) || findRefusal().isPresent()
                     ? Optional.empty()
-                    : Optional.of(new HistoryMark(true, 0, order.loadId(), Math.max(keepFromMs(), history.sinceMs())));
+                    : Optional.of(HistoryMark.pin(order.loadId(), Math.max(keepFromMs(), history.sinceMs())));
         }
         if (keepMs == 0) {
-            return Optional.of(new HistoryMark(false, 0, 0, 0));
+            return Optional.of(HistoryMark.stop());
         }
         long trimBeforeMs = Math.max(0, nowMs - keepMs);
         boolean isDue = trimBeforeMs - history.sinceMs() >= Math.max(TRIM_MS_MIN, keepMs / TRIMS_PER_RETENTION);
         boolean needsUpgrade = hasLedger() && !(engine.servingPeriods() instanceof WriteLedger);
         return isDue || needsUpgrade || history.pinLoadId() != 0
-                ? Optional.of(new HistoryMark(true, trimBeforeMs, 0, 0))
+                ? Optional.of(HistoryMark.trim(trimBeforeMs))
                 : Optional.empty();
     }
 
@@ -71,7 +71,7 @@ public record HistoryPolicy(HistoryStatus engine, int format, long datedSinceMs,
     }
 
     private RollbackCheck checkRollback() {
-        return RollbackCheck.of(engine, Long.parseLong(order.manifestDigest()), format);
+        return RollbackCheck.of(engine, order.rollbackTo(), format);
     }
 
     /** Why the ordered load cannot keep the writes; empty if it can. Only while the history is recorded. */
@@ -87,7 +87,7 @@ public record HistoryPolicy(HistoryStatus engine, int format, long datedSinceMs,
     /** The oldest as-of time that a load can have now; {@link Long#MAX_VALUE} if that is unknown until a history has started. */
     public long oldestAsOfMs() {
         WriteHistory history = engine.history();
-        long sinceMs = history.isRecording() ? history.sinceMs() : Long.MAX_VALUE;
+        long sinceMs = history.reachesBackToMs();
         if (!hasLedger()) {
             return sinceMs;
         }

@@ -26,8 +26,8 @@ final class LedgerCodec {
     }
 
     static byte[] encode(WriteLedger ledger) {
-        LongStream.Builder out = LongStream.builder().add(MAGIC).add(ledger.lastKept);
-        write(out, ledger.lastDropped);
+        LongStream.Builder out = LongStream.builder().add(MAGIC).add(ledger.lastPublish.kept());
+        write(out, ledger.lastPublish.dropped());
         write(out, ledger.servedUntilMs, timeMs -> timeMs);
         for (Period each : ledger.periods) {
             out.add(each.generation()).add(each.startMs()).add(each.endMs());
@@ -42,8 +42,7 @@ final class LedgerCodec {
 
     static WriteLedger decode(byte[] stored) {
         ByteBuffer in = ByteBuffer.wrap(stored).position(Long.BYTES);
-        long lastKept = in.getLong();
-        Changes lastDropped = readChanges(in);
+        PublishCounts lastPublish = new PublishCounts(in.getLong(), readChanges(in));
         Map<Long, Long> servedUntilMs = readMap(in, timeMs -> timeMs);
         List<Period> periods = new ArrayList<>();
         while (in.hasRemaining()) {
@@ -54,7 +53,7 @@ final class LedgerCodec {
                     readChanges(in),
                     readMap(in, fate -> FATES.get((int) fate))));
         }
-        return new WriteLedger(periods, servedUntilMs, lastKept, lastDropped);
+        return new WriteLedger(periods, servedUntilMs, lastPublish);
     }
 
     private static void write(LongStream.Builder out, Changes changes) {

@@ -1,18 +1,22 @@
 package dev.sluice.replica.history;
 
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
- * A time during which one generation was current, or a part of that time. Times are on the clock of the {@link WriteHistory}.
+ * A span of time whose client writes share one fate in each generation. A period ends when another generation becomes
+ * current, and is split if a later load has an as-of time within it. Times are on the clock of the {@link
+ * WriteHistory}.
  *
  * @param generation the generation that was current; {@link #DROPPED} once it is no longer kept
  * @param endMs exclusive; {@link #OPEN} for the present period
  * @param fates what became of the period's writes in each generation. A generation that is absent never received them
  */
 record Period(long generation, long startMs, long endMs, Changes changes, Map<Long, Fate> fates) {
-    static final long OPEN = Long.MAX_VALUE;
+    private static final long OPEN = Long.MAX_VALUE;
     static final long DROPPED = -1;
 
     enum Fate {
@@ -34,6 +38,15 @@ record Period(long generation, long startMs, long endMs, Changes changes, Map<Lo
         return new Period(generation, startMs, OPEN, Changes.NONE, Map.of(generation, Fate.APPLIED));
     }
 
+    static Changes sum(List<Period> periods, Predicate<Period> selects) {
+        return periods.stream().filter(selects).map(Period::changes).reduce(Changes.NONE, Changes::plus);
+    }
+
+    /** False if the writes went to another generation, and no switch has brought them to this one or discarded them. */
+    boolean hasFateIn(long id) {
+        return fates.containsKey(id);
+    }
+
     boolean isAppliedIn(long id) {
         return fates.get(id) == Fate.APPLIED;
     }
@@ -43,15 +56,43 @@ record Period(long generation, long startMs, long endMs, Changes changes, Map<Lo
         return isAppliedIn(id) || fates.get(id) == Fate.IN_EXPORT;
     }
 
+    /** Like {@link #countsFor}, but also true if the fate is unknown. */
     boolean mayCountFor(long id) {
         return countsFor(id) || fates.get(id) == Fate.UNKNOWN;
     }
 
-    Period with(long newStartMs, long newEndMs, Changes newChanges) {
+    Period startingAt(long timeMs) {
+        return with(timeMs, endMs, changes);
+    }
+
+    Period endingBy(long timeMs) {
+        return with(startMs, Math.min(endMs, timeMs), changes);
+    }
+
+    Period plus(Changes more) {
+        return with(startMs, endMs, changes.plus(more));
+    }
+
+    /**
+     * Splits the period if it may have writes on both sides of a time.
+     *
+     * @param laterWrites an estimate of the writes at or after that time, for reports
+     */
+    List<Period> splitAt(long timeMs, long laterWrites) {
+        if (timeMs <= startMs || changes.lastWriteMs() < timeMs) {
+            return List.of(this);
+        }
+        long later = Math.min(changes.writes(), Math.max(1, laterWrites));
+        return List.of(
+                with(startMs, timeMs, changes.before(timeMs, later)),
+                with(timeMs, endMs, changes.since(timeMs, later)));
+    }
+
+    private Period with(long newStartMs, long newEndMs, Changes newChanges) {
         return new Period(generation, newStartMs, newEndMs, newChanges, fates);
     }
 
-    Period with(long id, Fate fate) {
+    Period withFate(long id, Fate fate) {
         Map<Long, Fate> next = new HashMap<>(fates);
         next.put(id, fate);
         return new Period(generation, startMs, endMs, changes, next);

@@ -5,10 +5,11 @@ import dev.sluice.replica.mutation.Change.Publish;
 import java.util.List;
 
 /**
- * Which generations have the client writes and merged rows of each period between two generation switches. It is computed from mutations
- * alone, so all replicas agree on it, as far as they keep the same generations; only the counts in reports may differ.
- * The first mark or publish of format version 11 turns
- * {@link Format10Periods} into a {@link WriteLedger}.
+ * Records which generations have which client writes and merged rows. An engine begins with {@link Format10Periods},
+ * and its first mark or publish of format version 11 turns them into a {@link WriteLedger}.
+ *
+ * <p>The periods are computed from mutations alone, so replicas agree on every generation that they both keep. Only
+ * the counts for reports may differ.
  */
 public sealed interface ServingPeriods permits WriteLedger, Format10Periods {
     /** The periods of a new engine. */
@@ -40,7 +41,7 @@ public sealed interface ServingPeriods permits WriteLedger, Format10Periods {
      */
     record PublishResult(WriteHistory history, long generation, long mergedRows, long keptWrites) {}
 
-    /** True if the current generation serves writes that a {@code replace} may discard only on request. */
+    /** True if the current generation serves {@link GuardedWrites}. */
     static boolean servesGuardedWrites(HistoryStatus engine) {
         if (engine.guardedWrites().lastMs() == 0) {
             return false;

@@ -60,6 +60,11 @@ public record WriteHistory(
         return isRecording() && sinceMs <= fromMs;
     }
 
+    /** The earliest time that the history {@link #reaches}; later than any time while nothing is recorded. */
+    long reachesBackToMs() {
+        return isRecording() ? sinceMs : Long.MAX_VALUE;
+    }
+
     /** True if the publish of the load keeps the writes since {@link #pinFromMs}. */
     public boolean isPinnedFor(long loadId) {
         return pinLoadId != 0 && pinLoadId == loadId;
@@ -81,7 +86,7 @@ public record WriteHistory(
         }
         if (!isRecording()) {
             // Writes earlier in this millisecond were not recorded.
-            long firstMs = mark.trimBeforeMs() > 0 ? Math.min(mark.trimBeforeMs(), nowMs + 1) : nowMs + 1;
+            long firstMs = mark.unwrittenSinceMs() > 0 ? Math.min(mark.unwrittenSinceMs(), nowMs + 1) : nowMs + 1;
             return new WriteHistory(nowMs + 1, firstMs, 0, 0, 0, List.of());
         }
         boolean pins = mark.pinLoadId() != 0 && reaches(mark.pinFromMs());

@@ -1,7 +1,6 @@
 package dev.sluice.replica.history;
 
 import dev.sluice.bulkload.load.KeepWrites;
-import dev.sluice.replica.history.Period.Fate;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.internal.WriteOutcome;
@@ -16,9 +15,9 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Tracks which client writes count for each generation. A write counts for the generation that was current when it was applied. It carries
- * over to the next generation in a {@code replace} with an as-of time, and in a rollback that keeps writes. For all other generations it is
- * discarded.
+ * Records which client writes each generation has, as a list of {@link Period}s. A write <em>counts for</em> a generation
+ * that has it, either in its export or applied on top. At first, that is only the generation that was current when the
+ * client wrote. Each {@link GenerationSwitch} then decides whether the write also counts for the next generation.
  */
 public final class WriteLedger implements ServingPeriods {
     /** Oldest first; the last one is open. The time between two periods had no changes. */
@@ -27,16 +26,12 @@ public final class WriteLedger implements ServingPeriods {
     /** When each kept generation last stopped being current. */
     final Map<Long, Long> servedUntilMs;
 
-    /** What the last publish kept, and what it dropped or may have overwritten. */
-    final long lastKept;
+    final PublishCounts lastPublish;
 
-    final Changes lastDropped;
-
-    WriteLedger(List<Period> periods, Map<Long, Long> servedUntilMs, long lastKept, Changes lastDropped) {
+    WriteLedger(List<Period> periods, Map<Long, Long> servedUntilMs, PublishCounts lastPublish) {
         this.periods = List.copyOf(periods);
         this.servedUntilMs = Map.copyOf(servedUntilMs);
-        this.lastKept = lastKept;
-        this.lastDropped = lastDropped;
+        this.lastPublish = lastPublish;
     }
 
     /** The engine's ledger, with the writes up to now. If the engine has none yet, it is derived from its older state. */
@@ -45,18 +40,20 @@ public final class WriteLedger implements ServingPeriods {
         if (!(periods instanceof WriteLedger stored)) {
             return Format10Upgrade.toLedger(engine, (Format10Periods) periods);
         }
-        Period open = stored.open();
-        long writes = engine.currentGeneration().writes() - open.changes().mergedRows();
-        Changes unrecorded = new Changes(
-                writes - open.changes().writes(),
-                false,
-                engine.lastWriteMs() >= open.startMs() ? engine.lastWriteMs() : 0,
-                engine.guardedWrites().lastMs() >= open.startMs()
-                        ? engine.guardedWrites().lastMs()
-                        : 0,
-                0);
-        return stored.withOpen(
-                open.with(open.startMs(), Period.OPEN, open.changes().plus(unrecorded)));
+        return stored.withOpen(stored.open().plus(writesSinceStored(stored.open(), engine)));
+    }
+
+    /** Only marks and publishes store the ledger. A write just updates the engine's counter and its last write times. */
+    private static Changes writesSinceStored(Period open, HistoryStatus engine) {
+        long storedRows = open.changes().writes() + open.changes().mergedRows();
+        long lastWriteMs = engine.lastWriteMs();
+        long lastGuardedMs = engine.guardedWrites().lastMs();
+        return new Changes(
+                engine.currentGeneration().writes() - storedRows,
+                /* isCountIncomplete= */ false,
+                lastWriteMs >= open.startMs() ? lastWriteMs : 0,
+                lastGuardedMs >= open.startMs() ? lastGuardedMs : 0,
+                /* mergedRows= */ 0);
     }
 
     /**
@@ -65,84 +62,63 @@ public final class WriteLedger implements ServingPeriods {
      */
     WriteLedger afterMark(WriteHistory next) {
         Period open = open();
-        return open.changes().hasWrites() ? this : withOpen(open.with(next.clockMs(), Period.OPEN, open.changes()));
+        return open.changes().hasWrites() ? this : withOpen(open.startingAt(next.clockMs()));
     }
 
+    /** The ledger after a publish, given the engine before it. */
     WriteLedger afterPublish(Publish publish, HistoryStatus engine, PublishResult result) {
-        WriteHistory history = engine.history();
-        boolean keeps = history.isPinnedFor(publish.loadId());
-        long to = result.generation();
-        if (to == current()) {
-            Period open = open();
-            Changes merged = open.changes().plus(Changes.NONE.withMergedRows(result.mergedRows()));
-            Changes possiblyOverwritten =
-                    publish.mode() == LoadMode.MERGE && !keeps ? served().withMergedRows(0) : Changes.NONE;
-            List<Period> next =
-                    withOpen(open.with(open.startMs(), Period.OPEN, merged)).afterMark(result.history()).periods;
-            return new WriteLedger(next, servedUntilMs, result.keptWrites(), possiblyOverwritten);
+        Carryover carryover = Carryover.of(publish, engine.history());
+        if (result.generation() == current()) {
+            // As in a merge: the open period continues, and no fate changes.
+            return withOpen(open().plus(Changes.NONE.withMergedRows(result.mergedRows())))
+                    .afterMark(result.history())
+                    .reporting(
+                            PublishCounts.withinGeneration(publish.mode(), carryover, served(), result.keptWrites()));
         }
-        long nowMs = result.history().clockMs();
-        long keptFromMs = keeps ? history.pinFromMs() : Period.OPEN;
-        Set<Long> kept = engine.generations().stream().map(GenerationInfo::id).collect(Collectors.toSet());
+        GenerationSwitch change = new GenerationSwitch(publish.mode(), current(), result.generation(), carryover);
+        Set<Long> generations =
+                engine.generations().stream().map(GenerationInfo::id).collect(Collectors.toSet());
+        List<Period> closed = periods.stream()
+                .map(each -> each.endingBy(result.history().clockMs()).restrictedTo(generations))
+                .toList();
+        List<Period> decided = splitAtAsOfTime(closed, change, result.keptWrites()).stream()
+                .map(change::assignFate)
+                .toList();
+        return switchedTo(change.to(), decided, generations, result.history())
+                .reporting(PublishCounts.ofSwitch(change, decided, served(), result.keptWrites()));
+    }
+
+    /** The writes before and after the as-of time of a {@code replace} get different fates, so they need separate periods. */
+    private static List<Period> splitAtAsOfTime(List<Period> periods, GenerationSwitch change, long keptWrites) {
+        if (change.isRollback() || !(change.carryover() instanceof Carryover.KeepSince asOf)) {
+            return periods;
+        }
+        // The kept writes that no later period accounts for come from the period that is split.
+        Changes later = Period.sum(periods, each -> each.countsFor(change.from()) && each.startMs() >= asOf.fromMs());
+        return periods.stream()
+                .flatMap(each -> each.splitAt(asOf.fromMs(), keptWrites - later.writes()).stream())
+                .toList();
+    }
+
+    /** Opens a period for the generation that becomes current, after the closed periods. */
+    private WriteLedger switchedTo(long generation, List<Period> closed, Set<Long> generations, WriteHistory history) {
         List<Period> next = new ArrayList<>();
-        Changes dropped = Changes.NONE.withMergedRows(served().mergedRows());
-        for (Period each :
-                closeAndSplit(nowMs, publish.mode() == LoadMode.REPLACE ? keptFromMs : 0, result.keptWrites())) {
-            Period period = assignFate(each.restrictedTo(kept), publish.mode(), to, keptFromMs);
-            boolean isLost = period.countsFor(current()) && !period.mayCountFor(to);
-            if (isLost && (publish.mode() == LoadMode.ROLLBACK || period.isAppliedIn(current()))) {
-                dropped = dropped.plus(period.changes().withMergedRows(0));
-            }
-            append(next, period, result.history());
-        }
-        next.add(Period.open(to, nowMs));
-        Map<Long, Long> left = new HashMap<>(servedUntilMs);
-        left.keySet().retainAll(kept);
-        left.put(current(), nowMs);
-        return new WriteLedger(next, left, result.keptWrites(), dropped);
+        closed.forEach(each -> append(next, each, history));
+        next.add(Period.open(generation, history.clockMs()));
+        Map<Long, Long> untilMs = new HashMap<>(servedUntilMs);
+        untilMs.keySet().retainAll(generations);
+        untilMs.put(current(), history.clockMs());
+        return new WriteLedger(next, untilMs, lastPublish);
     }
 
-    /** Gives a period its fate in the generation that becomes current. {@code keptFromMs} is {@link Period#OPEN} if writes are discarded. */
-    private Period assignFate(Period period, LoadMode mode, long to, long keptFromMs) {
-        boolean counts = period.countsFor(current());
-        if (mode == LoadMode.ROLLBACK) {
-            return counts && keptFromMs != Period.OPEN && !period.mayCountFor(to)
-                    ? period.with(to, Fate.APPLIED)
-                    : period;
-        }
-        Fate fate = period.fates().get(current());
-        if (fate == null) {
-            return period;
-        }
-        if (keptFromMs == Period.OPEN) {
-            return period.with(to, Fate.DISCARDED);
-        }
-        return period.with(
-                to, !counts ? fate : period.changes().lastWriteMs() >= keptFromMs ? Fate.APPLIED : Fate.IN_EXPORT);
-    }
-
-    /** Ends the open period, and splits the period whose writes lie on both sides of an as-of time. */
-    private List<Period> closeAndSplit(long nowMs, long asOfMs, long keptWrites) {
-        long keptOfLaterPeriods = sum(each -> each.countsFor(current()) && each.startMs() >= asOfMs)
-                .writes();
-        List<Period> split = new ArrayList<>();
-        for (Period each : periods) {
-            Changes changes = each.changes();
-            long endMs = Math.min(each.endMs(), nowMs);
-            if (each.startMs() < asOfMs && asOfMs <= changes.lastWriteMs()) {
-                long later = Math.min(changes.writes(), Math.max(1, keptWrites - keptOfLaterPeriods));
-                split.add(each.with(each.startMs(), asOfMs, changes.before(asOfMs, later)));
-                split.add(each.with(asOfMs, endMs, changes.since(asOfMs, later)));
-            } else {
-                split.add(each.with(each.startMs(), endMs, changes));
-            }
-        }
-        return split;
+    private WriteLedger reporting(PublishCounts counts) {
+        return new WriteLedger(periods, servedUntilMs, counts);
     }
 
     /**
-     * Appends a period, or joins it to an earlier period with the same fates, which bounds the list. A period that is still in the history
-     * can join only its predecessor.
+     * Appends a period, or joins it to an earlier period with the same fates, which bounds the list. While the history
+     * has a period's writes, a replay finds their fate by their time. Such a period can join only its predecessor,
+     * because the result would otherwise overlap the periods in between.
      */
     private static void append(List<Period> periods, Period period, WriteHistory history) {
         boolean isInHistory = history.reaches(period.endMs() - 1);
@@ -159,8 +135,10 @@ public final class WriteLedger implements ServingPeriods {
     }
 
     /**
-     * Returns a test of whether the publish applies the write with a given time, for times at or after its pin. A rollback is pinned at the
-     * first write that its target lacks. It repeats the target's own later writes, so that no older write wins over them.
+     * Returns a test of whether the publish applies the write with a given time, for times at or after its pin.
+     *
+     * <p>A rollback also applies writes that its target already has. Suppose that the target lacks a write of 01:00, and
+     * has a write of 02:00 to the same key. Applying only the missing write would put the older value over the newer.
      */
     LongPredicate keptBy(Publish publish) {
         if (publish.mode() == LoadMode.ROLLBACK && publish.rollbackTo() == current()) {
@@ -179,13 +157,19 @@ public final class WriteLedger implements ServingPeriods {
 
     /** The earliest time since which the history has every write that counts; 0 if it has all of them. */
     public long oldestAsOfMs(WriteHistory history) {
-        long sinceMs = history.isRecording() ? history.sinceMs() : Long.MAX_VALUE;
+        long sinceMs = history.reachesBackToMs();
         long oldestMs = 0;
         for (Period each : periods) {
+            if (!each.changes().hasWrites() || !each.mayCountFor(current())) {
+                continue;
+            }
             long afterWritesMs = each.changes().lastWriteMs() + 1;
-            if (each.changes().hasWrites() && each.mayCountFor(current())) {
-                long coveredMs = each.startMs() < sinceMs ? Math.min(afterWritesMs, sinceMs) : 0;
-                oldestMs = Math.max(oldestMs, each.countsFor(current()) ? coveredMs : afterWritesMs);
+            if (!each.countsFor(current())) {
+                // The fate is unknown, so neither applying nor skipping these writes is safe.
+                oldestMs = Math.max(oldestMs, afterWritesMs);
+            } else if (each.startMs() < sinceMs) {
+                // The history lacks the period's first writes, or all of them.
+                oldestMs = Math.max(oldestMs, Math.min(afterWritesMs, sinceMs));
             }
         }
         return oldestMs;
@@ -194,8 +178,8 @@ public final class WriteLedger implements ServingPeriods {
     /** What a rollback to the target would hide, and whether it can keep the writes. */
     RollbackCheck checkRollback(long target, WriteHistory history) {
         Predicate<Period> isMissingFromTarget = each -> each.mayCountFor(current()) && !each.mayCountFor(target);
-        Changes unseen = sum(isMissingFromTarget.and(each -> !each.fates().containsKey(target)));
-        Changes discarded = sum(isMissingFromTarget.and(each -> each.fates().containsKey(target)));
+        Changes unseen = sum(isMissingFromTarget.and(each -> !each.hasFateIn(target)));
+        Changes discarded = sum(isMissingFromTarget.and(each -> each.hasFateIn(target)));
         List<Period> needed = periods.stream()
                 .filter(isMissingFromTarget)
                 .filter(each -> each.changes().hasWrites())
@@ -206,7 +190,7 @@ public final class WriteLedger implements ServingPeriods {
         long sinceMs = Math.max(history.sinceMs(), oldestAsOfMs(history));
         return new RollbackCheck(
                 Math.max(unseen.writes(), unseen.hasWrites() ? 1 : 0),
-                sum(each -> each.generation() == current() && !each.fates().containsKey(target))
+                sum(each -> each.generation() == current() && !each.hasFateIn(target))
                         .mergedRows(),
                 discarded.hasWrites(),
                 fromMs,
@@ -221,13 +205,11 @@ public final class WriteLedger implements ServingPeriods {
 
     /** What the last publish did to client writes. */
     public WriteOutcome lastOutcome() {
-        boolean isIncomplete =
-                lastDropped.isCountIncomplete() || (lastDropped.hasWrites() && lastDropped.writes() == 0);
-        return new WriteOutcome(lastKept, lastDropped.writes(), isIncomplete, lastDropped.mergedRows());
+        return lastPublish.toWire();
     }
 
     private Changes sum(Predicate<Period> selects) {
-        return periods.stream().filter(selects).map(Period::changes).reduce(Changes.NONE, Changes::plus);
+        return Period.sum(periods, selects);
     }
 
     private Period open() {
@@ -237,7 +219,7 @@ public final class WriteLedger implements ServingPeriods {
     private WriteLedger withOpen(Period open) {
         List<Period> next = new ArrayList<>(periods);
         next.set(next.size() - 1, open);
-        return new WriteLedger(next, servedUntilMs, lastKept, lastDropped);
+        return new WriteLedger(next, servedUntilMs, lastPublish);
     }
 
     @Override

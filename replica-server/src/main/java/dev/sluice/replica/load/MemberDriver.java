@@ -326,7 +326,7 @@ final class MemberDriver implements ReplicaLoads {
     }
 
     private void checkGenerationRetained(MemberEffect.CheckGeneration check) {
-        long generation = Publish.of(check.order()).rollbackTo();
+        long generation = check.order().rollbackTo();
         boolean isKept = target.keepsGeneration(generation);
         onWork(state -> state.onGenerationChecked(check.attempt(), generation, isKept), "generation " + generation);
     }

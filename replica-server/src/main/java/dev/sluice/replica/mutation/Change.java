@@ -1,6 +1,7 @@
 package dev.sluice.replica.mutation;
 
 import dev.sluice.bulkload.load.LoadOrder;
+import dev.sluice.bulkload.load.RollbackTarget;
 import dev.sluice.bulkload.rows.EntityTombstone;
 import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.common.data.StoredKey;
@@ -33,8 +34,8 @@ public sealed interface Change {
      * Sets the state of the partition's write history. Times are in milliseconds since 1970.
      *
      * @param records false ends the history and discards it
-     * @param trimBeforeMs earlier writes may be discarded. A mark that starts the history sets it only if no client has written
-     *     since, and the history then reaches back to this time
+     * @param trimBeforeMs earlier writes may be discarded. A mark that starts the history has nothing to trim, and
+     *     carries {@link #unwrittenSinceMs} here
      * @param pinLoadId the load whose publish keeps the writes at or after {@code pinFromMs}; 0 for none
      * @param tracksPeriods replicas track which generations have which writes from here on, if they do not already
      * @param keepsLedger replicas keep a write ledger instead from here on, if they do not already
@@ -50,6 +51,31 @@ public sealed interface Change {
         /** A mark of format version 7. */
         public HistoryMark(boolean records, long trimBeforeMs, long pinLoadId, long pinFromMs) {
             this(records, trimBeforeMs, pinLoadId, pinFromMs, false, false);
+        }
+
+        /** Starts a history; see {@link #unwrittenSinceMs}. */
+        public static HistoryMark start(long unwrittenSinceMs) {
+            return new HistoryMark(true, unwrittenSinceMs, 0, 0);
+        }
+
+        /** Makes the publish of a load keep the writes at or after a time, and protects them from trims. */
+        public static HistoryMark pin(long loadId, long fromMs) {
+            return new HistoryMark(true, 0, loadId, fromMs);
+        }
+
+        /** Releases the pin, and the writes before a time. */
+        public static HistoryMark trim(long beforeMs) {
+            return new HistoryMark(true, beforeMs, 0, 0);
+        }
+
+        /** Ends the history, and deletes its entries. */
+        public static HistoryMark stop() {
+            return new HistoryMark(false, 0, 0, 0);
+        }
+
+        /** For a start: no client has written since this time, so the new history reaches back to it; 0 if unknown. */
+        public long unwrittenSinceMs() {
+            return trimBeforeMs;
         }
 
         /** The same mark in format version 8. */
@@ -75,7 +101,7 @@ public sealed interface Change {
      * @param mode how the load treats existing rows
      * @param epoch the epoch that this publish ends
      * @param manifestDigest digest of this partition's manifest, which a replica compares with what it staged; for a rollback, which has no
-     *     files, the id of the target generation
+     *     files, use {@link #rollbackTo}
      * @param timeMs the wall-clock time at which a load of mode {@code behind} judges whether existing rows have expired
      * @param isRestore the load fills a restored app: a generation that it replaces was never served, and the write history restarts
      * @param tracksPeriods as in {@link HistoryMark}
@@ -141,12 +167,7 @@ public sealed interface Change {
 
         /** Returns the target generation of a rollback. */
         public long rollbackTo() {
-            try {
-                return Long.parseLong(manifestDigest);
-            } catch (NumberFormatException e) {
-                throw new IllegalArgumentException(
-                        "load " + loadId + " rolls back to generation '" + manifestDigest + "', expected a number", e);
-            }
+            return RollbackTarget.decode(loadId, manifestDigest).generation();
         }
     }
 
@@ -155,7 +176,7 @@ public sealed interface Change {
      *
      * @param key stored key
      * @param value stored value; null for a delete
-     * @param isGuarded a {@code replace} must keep the mutation of this row, or be told to discard it
+     * @param isGuarded the row belongs to a guarded write, which {@code GuardedWrites} defines
      */
     @SuppressWarnings("ArrayRecordComponent") // rows are handed from socket to engine without a copy
     record RowChange(byte[] key, byte @Nullable [] value, boolean isGuarded) {

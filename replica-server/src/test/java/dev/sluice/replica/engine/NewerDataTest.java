@@ -4,6 +4,7 @@ import static dev.sluice.replica.engine.EngineContract.bytes;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.bulkload.load.RollbackTarget;
 import dev.sluice.bulkload.rows.EntityTombstone;
 import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.bulkload.sst.SstOptions;
@@ -330,7 +331,8 @@ final class NewerDataTest {
                 steps.add("refused: roll back to " + target + " " + flag);
                 return;
             }
-            Publish publish = new Publish(++loadId, LoadMode.ROLLBACK, loadId, Long.toString(target)).keepingLedger();
+            Publish publish = new Publish(++loadId, LoadMode.ROLLBACK, loadId, new RollbackTarget(target).encode())
+                    .keepingLedger();
             if (keeps) {
                 mark(
                         true,

@@ -6,6 +6,7 @@ import static dev.sluice.replica.engine.EngineContract.rows;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.sluice.bulkload.load.RollbackTarget;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.replica.engine.rocks.RocksEngineFactory;
 import dev.sluice.replica.history.RollbackCheck;
@@ -340,7 +341,7 @@ final class WriteHistoryTest {
         }
 
         void rollBack(long generation) {
-            publish(LoadMode.ROLLBACK, Long.toString(generation), List.of());
+            publish(LoadMode.ROLLBACK, new RollbackTarget(generation).encode(), List.of());
         }
 
         private void publish(LoadMode mode, String digest, List<Path> staged) {

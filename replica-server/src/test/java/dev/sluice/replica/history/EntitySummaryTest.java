@@ -132,7 +132,7 @@ final class EntitySummaryTest {
             replay = new WriteReplay(
                     new Publish(1, mode, 1, ""),
                     new WriteHistory(START_MS, 1, 1, START_MS + random.nextInt(30_000), 0, List.of()),
-                    new WriteLedger(List.of(Period.open(0, 1)), Map.of(), 0, Changes.NONE),
+                    new WriteLedger(List.of(Period.open(0, 1)), Map.of(), PublishCounts.NONE),
                     (from, end) -> first(incoming, from, end),
                     (from, end) -> first(served, from, end));
         }

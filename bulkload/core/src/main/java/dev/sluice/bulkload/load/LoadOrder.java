@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param goal the state to reach
  * @param provider name of a {@code [block_service.<name>]} section
  * @param partitionPath relative to the provider's root
- * @param manifestDigest the digest pinned by the meta leader
+ * @param manifestDigest the digest pinned by the meta leader; for a rollback, use {@link #rollbackTo}
  * @param mode a {@link LoadMode}, as a number
  * @param epoch epoch of the publish; set with PUBLISH
  * @param partitionCount partition count of the app
@@ -99,6 +99,11 @@ public record LoadOrder(
     /** Whether the load returns to a retained generation, so that nothing is downloaded. */
     public boolean isRollback() {
         return mode == LoadMode.ROLLBACK.getValue();
+    }
+
+    /** The target generation of a rollback. */
+    public long rollbackTo() {
+        return RollbackTarget.decode(loadId, manifestDigest).generation();
     }
 
     /** Whether the load creates a new generation. */

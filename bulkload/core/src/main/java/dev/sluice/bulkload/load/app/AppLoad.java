@@ -3,6 +3,7 @@ package dev.sluice.bulkload.load.app;
 import dev.sluice.bulkload.load.LoadError;
 import dev.sluice.bulkload.load.LoadOrder;
 import dev.sluice.bulkload.load.LoadPlan;
+import dev.sluice.bulkload.load.RollbackTarget;
 import dev.sluice.bulkload.load.app.AppPhase.Downloaded;
 import dev.sluice.bulkload.load.app.AppPhase.Downloading;
 import dev.sluice.bulkload.load.app.LoadChange.ManifestsPinned;
@@ -67,7 +68,7 @@ public record AppLoad(
 
     /** A rollback reads no manifests, so it pins the generation that every member must have. */
     private static ManifestPin generationPin(LoadPlan plan) {
-        return new ManifestPin(Long.toString(plan.rollbackTo()), 0, 0, true);
+        return new ManifestPin(new RollbackTarget(plan.rollbackTo()).encode(), 0, 0, true);
     }
 
     AppLoad with(AppPhase newPhase, List<PartitionLoad> newPartitions) {

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A summary of a partition's manifest as the load first read it. A different digest later means that the file set has changed.
  *
- * @param digest digest of the manifest
+ * @param digest digest of the manifest; for a rollback, its encoded {@code RollbackTarget}
  * @param hasChecksums every file has an MD5, so one member's full checks are valid for all members
  * @param rows null if the manifest does not record them, or the cluster wrote a format older than {@link FormatFeature#GENERATION_SIZES}
  * @param table null unless the set is a table. Once pinned, only one partition has columns: those of the whole set
