@@ -87,15 +87,20 @@ class RecipesTest {
         Path script = script("reference/load-command.md");
         try (Cluster east = Cluster.start(directory.resolve("east"));
                 Cluster west = Cluster.start(directory.resolve("west"))) {
-            everywhere(script, export("Oslo", 30), west).expectExit(0);
+            everywhere(script, export("Oslo", 30), Instant.now(), west).expectExit(0);
 
             // The size guard of the second cluster rejects the set, after the first has staged it.
-            everywhere(script, export("Lima", 10), east, west).expectExit(3);
+            everywhere(script, export("Lima", 10), Instant.now(), east, west).expectExit(3);
             assertThat(east.city()).isEmpty();
             assertThat(west.city()).isEqualTo("Oslo");
 
-            everywhere(script, export("Rome", 30), east, west).expectExit(0);
+            // After an entity delete, a cluster refuses a replace that has no as-of time.
+            Instant exported = Instant.now();
+            west.client().table("users").removeEntity("2".getBytes(UTF_8)).join();
+            everywhere(script, export("Rome", 30), exported, east, west).expectExit(0);
             assertThat(List.of(east.city(), west.city())).containsOnly("Rome");
+            assertThat(east.cityOf("2")).isEqualTo("Rome");
+            assertThat(west.cityOf("2")).isEmpty();
         }
     }
 
@@ -118,8 +123,8 @@ class RecipesTest {
                 List.of("env", "SLUICE_META=" + cluster.meta(), script.toString(), export.toString(), asOf.toString()));
     }
 
-    private static Run everywhere(Path script, Path export, Cluster... clusters) throws IOException {
-        List<String> command = new ArrayList<>(List.of(script.toString(), export.toString()));
+    private static Run everywhere(Path script, Path export, Instant asOf, Cluster... clusters) throws IOException {
+        List<String> command = new ArrayList<>(List.of(script.toString(), export.toString(), asOf.toString()));
         for (Cluster cluster : clusters) {
             command.add(cluster.meta());
         }
@@ -152,8 +157,12 @@ class RecipesTest {
         }
 
         String city() {
+            return cityOf("1");
+        }
+
+        String cityOf(String id) {
             return client.table("users")
-                    .get("1".getBytes(UTF_8), "city".getBytes(UTF_8))
+                    .get(id.getBytes(UTF_8), "city".getBytes(UTF_8))
                     .join()
                     .map(value -> new String(value, UTF_8))
                     .orElse("");
