@@ -238,6 +238,7 @@ struct ListAppsRequest {
 }
 
 // Sluice's own. What a Redis gateway stores, to read after a restart without a meta leader.
+/** Internal: not part of the Java API, and may change in any release. */
 struct SavedRoutes {
     1: string clusterId = "";
     2: list<string> metaServers = [];  // as configured
@@ -346,25 +347,30 @@ struct NodeInfo {
 }
 
 // Sluice extension. Addresses are host:port, as the node list shows them.
+/** Internal: not part of the Java API, and may change in any release. */
 struct DrainNodeRequest {
     1: string node = "";
     2: bool cancel;
 }
 
+/** Internal: not part of the Java API, and may change in any release. */
 struct DrainNodeResponse {
     1: base.WireErrorCode err = {};
     2: string hintMessage = "";
 }
 
 // Sluice extension.
+/** Internal: not part of the Java API, and may change in any release. */
 struct QueryPlacementRequest {}
 
+/** Internal: not part of the Java API, and may change in any release. */
 struct NodeDrain {
     1: i32 replicasLeft;
     2: bool complete;
     3: string obstacle = "";
 }
 
+/** Internal: not part of the Java API, and may change in any release. */
 struct NodePlacement {
     1: string node = "";
     2: string rack = "";
@@ -372,6 +378,7 @@ struct NodePlacement {
 }
 
 // A replica server or data directory that is hung, slow, failing or recovering.
+/** Internal: not part of the Java API, and may change in any release. */
 struct NodeFault {
     1: string node = "";
     2: string directory = "";                       // empty: the whole server
@@ -379,6 +386,7 @@ struct NodeFault {
     4: string description = "";
 }
 
+/** Internal: not part of the Java API, and may change in any release. */
 struct QueryPlacementResponse {
     1: base.WireErrorCode err = {};
     2: list<NodePlacement> nodes = [];
@@ -388,11 +396,13 @@ struct QueryPlacementResponse {
 }
 
 // Sluice extension.
+/** Internal: not part of the Java API, and may change in any release. */
 struct CheckStopRequest {
     1: list<string> nodes = [];
     2: list<string> racks = [];
 }
 
+/** Internal: not part of the Java API, and may change in any release. */
 struct CheckStopResponse {
     1: base.WireErrorCode err = {};
     2: string hintMessage = "";
@@ -423,8 +433,10 @@ struct ClusterInfoResponse {
 }
 
 // Sluice's own. Asks a replica server for the meta leader that it is registered with.
+/** Internal: not part of the Java API, and may change in any release. */
 struct QueryMetaLeaderRequest {}
 
+/** Internal: not part of the Java API, and may change in any release. */
 struct QueryMetaLeaderResponse {
     1: base.WireErrorCode err = {};
     2: base.WireAddress leader = {};   // unset while the server is not registered

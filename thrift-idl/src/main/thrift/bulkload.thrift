@@ -165,6 +165,7 @@ struct ClearBulkLoadStateResponse {
 }
 
 // Sluice extension: one load in an app's history. Times are Unix time.
+/** Internal: not part of the Java API, and may change in any release. */
 struct LoadHistoryItem {
     1: i64 loadId;
     2: string who = "";              // the authenticated user, else the client's address
@@ -187,6 +188,7 @@ struct LoadHistoryItem {
     19: optional string snapshot;    // of a lake table
 }
 
+/** Internal: not part of the Java API, and may change in any release. */
 struct QueryLoadHistoryResponse {
     1: base.WireErrorCode err = {};
     2: string hintMsg = "";
@@ -194,18 +196,21 @@ struct QueryLoadHistoryResponse {
 }
 
 // Sluice extension: approves held loads, which are then published together.
+/** Internal: not part of the Java API, and may change in any release. */
 struct PublishBulkLoadRequest {
     1: list<string> appNames = [];
     // One for each app. Older servers would skip them, so they are sent with RPC_CM_PUBLISH_BULK_LOAD_BY_ID.
     2: optional list<i64> loadIds;
 }
 
+/** Internal: not part of the Java API, and may change in any release. */
 struct ApprovedLoad {
     1: string appName = "";
     2: i32 appId;
     3: i64 loadId;
 }
 
+/** Internal: not part of the Java API, and may change in any release. */
 struct PublishBulkLoadResponse {
     1: base.WireErrorCode err = {};
     2: string hintMsg = "";
@@ -213,6 +218,7 @@ struct PublishBulkLoadResponse {
 }
 
 // Sluice extension: what `sluice load` must know about an app, which need not exist, and about a store.
+/** Internal: not part of the Java API, and may change in any release. */
 struct QueryLoadTargetRequest {
     1: string appName = "";
     2: optional string place;        // an absolute path or URI to look up; empty: the cluster's default root
@@ -229,6 +235,7 @@ struct QueryLoadTargetRequest {
 }
 
 // A directory in one of the cluster's block stores.
+/** Internal: not part of the Java API, and may change in any release. */
 struct StoreDirectory {
     1: string place = "";            // an absolute path or URI, not percent-encoded
     2: string provider = "";
@@ -236,6 +243,7 @@ struct StoreDirectory {
     4: list<string> args = [];       // the store's arguments that a client needs too; none is a secret
 }
 
+/** Internal: not part of the Java API, and may change in any release. */
 struct TargetLoad {
     1: i64 loadId;
     2: i32 mode;
@@ -245,6 +253,7 @@ struct TargetLoad {
     6: bool isLoading;
 }
 
+/** Internal: not part of the Java API, and may change in any release. */
 struct QueryLoadTargetResponse {
     1: base.WireErrorCode err = {};
     2: string hint = "";
@@ -285,6 +294,7 @@ struct QueryLoadTargetResponse {
 
 // Sluice extension, since format version 8: `sluice load` names the finished files of a set that it is still building, so that the replicas
 // download them ahead of the load. It is only a hint. Without files, the request renews the earlier hints, which otherwise expire.
+/** Internal: not part of the Java API, and may change in any release. */
 struct PrefetchBulkLoadRequest {
     1: string appName = "";
     2: i32 partitionCount;
@@ -296,6 +306,7 @@ struct PrefetchBulkLoadRequest {
     8: bool isWithdrawn;             // deletes what no load has taken
 }
 
+/** Internal: not part of the Java API, and may change in any release. */
 struct PrefetchBulkLoadResponse {
     1: base.WireErrorCode err = {};
     2: string hint = "";

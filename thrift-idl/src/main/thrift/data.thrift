@@ -98,11 +98,13 @@ struct KeyValue {
 }
 
 // preview_load is Sluice's own. It returns the changes by which the publish of a staged load would keep clients' writes.
+/** Internal: not part of the Java API, and may change in any release. */
 struct PreviewLoadRequest {
     1: i64 loadId;
     2: base.Blob fromKey = {};       // a stored key
 }
 
+/** Internal: not part of the Java API, and may change in any release. */
 struct PreviewLoadResponse {
     1: bool isPrepared;              // false: the primary has not prepared the publish of that load
     2: list<KeyValue> changes = [];  // stored keys in order, and stored values; an empty value deletes the row
@@ -179,6 +181,7 @@ struct BatchGetResponse {
 // get_entities is Sluice's own. It reads many hash keys from several partitions of the header's app on one server.
 
 // Hash keys of which the same rows are read.
+/** Internal: not part of the Java API, and may change in any release. */
 struct EntityGroup {
     1: list<base.Blob> hashKeys = [];
     // Strictly ascending. Empty for all rows.
@@ -186,6 +189,7 @@ struct EntityGroup {
 }
 
 // What is read from one snapshot of one partition.
+/** Internal: not part of the Java API, and may change in any release. */
 struct EntityPart {
     1: i32 partitionIndex;
     // As in the header of a request to that partition.
@@ -193,10 +197,12 @@ struct EntityPart {
     3: list<EntityGroup> groups = [];
 }
 
+/** Internal: not part of the Java API, and may change in any release. */
 struct GetEntitiesRequest {
     1: list<EntityPart> parts = [];
 }
 
+/** Internal: not part of the Java API, and may change in any release. */
 struct EntityPartResult {
     // The header error that a request to that partition alone would get.
     1: base.WireErrorCode err = {};
@@ -205,6 +211,7 @@ struct EntityPartResult {
     2: list<base.Blob> chunks = [];
 }
 
+/** Internal: not part of the Java API, and may change in any release. */
 struct GetEntitiesResponse {
     // One for each part, in request order.
     1: list<EntityPartResult> results = [];
@@ -212,6 +219,7 @@ struct GetEntitiesResponse {
 
 // write_entities is Sluice's own. The primary evaluates the operations in order, and applies them atomically. An entity's string is
 // its row with the empty sort key, and its fields are the other rows. The class EntityOperations has the flags.
+/** Internal: not part of the Java API, and may change in any release. */
 enum EntityOperationType {
     SET_STRING = 0,      // arguments: the value, and optionally the required old value; number: the expiry in ms, 0 for none
     SET_FIELDS = 1,      // arguments: names and values
@@ -224,6 +232,7 @@ enum EntityOperationType {
     INCREMENT_FLOAT = 8  // arguments: a sort key, and the increment as text; the result has the new row
 }
 
+/** Internal: not part of the Java API, and may change in any release. */
 struct EntityOperation {
     1: EntityOperationType type;     // null if a client sent another number
     2: base.Blob hashKey = {};
@@ -232,11 +241,13 @@ struct EntityOperation {
     5: optional i32 flags;
 }
 
+/** Internal: not part of the Java API, and may change in any release. */
 struct WriteEntitiesRequest {
     1: list<EntityOperation> operations = [];
 }
 
 // Why one operation has changed nothing. The others are applied.
+/** Internal: not part of the Java API, and may change in any release. */
 enum EntityRefusal {
     WRONG_TYPE = 0,
     NOT_AN_INTEGER = 1,
@@ -248,12 +259,14 @@ enum EntityRefusal {
     NOT_FINITE = 7
 }
 
+/** Internal: not part of the Java API, and may change in any release. */
 struct EntityOperationResult {
     1: i64 number;                   // the sum, the number of new or removed fields, or whether the operation took effect
     2: optional list<KeyValue> rows; // key = sort key
     3: optional EntityRefusal refusal;
 }
 
+/** Internal: not part of the Java API, and may change in any release. */
 struct WriteEntitiesResponse {
     1: list<EntityOperationResult> results = [];
     2: optional bool throttled;      // a throttle has delayed this reply

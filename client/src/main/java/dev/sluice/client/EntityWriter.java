@@ -1,5 +1,6 @@
 package dev.sluice.client;
 
+import dev.sluice.common.Internal;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.rpc.DataRpcs;
 import dev.sluice.common.rpc.EntityOperations;
@@ -24,6 +25,7 @@ import java.util.function.Supplier;
  * Sends entity operations, and applies each at most once. The writes of a partition keep their order, because it has one request in flight.
  * Internal; the Redis gateway uses it.
  */
+@Internal
 public final class EntityWriter {
     private static final int REQUEST_WRITES_MAX = 500;
     private static final long REQUEST_BYTES_MAX = 256 << 10;

@@ -1,5 +1,6 @@
 package dev.sluice.client;
 
+import dev.sluice.common.Internal;
 import dev.sluice.common.rpc.DataRpcs;
 import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.bulkload.PrefetchBulkLoadRequest;
@@ -11,6 +12,7 @@ import dev.sluice.wire.data.PreviewLoadResponse;
 import java.util.Optional;
 
 /** Asks the meta leader about the app and the store of a load. Internal: it is public for {@code sluice load} only. Calls block. */
+@Internal
 public final class LoadTargets {
     private final AsyncAdminClient admin;
 

@@ -1,5 +1,7 @@
 package dev.sluice.client;
 
+import dev.sluice.common.Internal;
+
 /**
  * Identifies one load, app checkpoint or manual compaction, even if its app is renamed. Internal, see {@link OperationTracker}.
  *
@@ -7,6 +9,7 @@ package dev.sluice.client;
  * @param appId 0 if the server did not report it, as earlier releases do not
  * @param id the load id, the checkpoint's epoch or the compaction's trigger time; 0 if unknown
  */
+@Internal
 public record OperationId(String app, int appId, long id) {
     /** Stands for the operation that is the app's latest when it is first queried. */
     public static OperationId latestOf(String app) {

@@ -1,5 +1,6 @@
 package dev.sluice.client;
 
+import dev.sluice.common.Internal;
 import static dev.sluice.client.ClientException.await;
 
 import dev.sluice.common.ErrorCode;
@@ -32,6 +33,7 @@ import java.util.function.Supplier;
  *
  * <p>Internal: it is public for the shell only. Calls block, and a returned query belongs to one thread.
  */
+@Internal
 public final class OperationTracker {
     private final AsyncAdminClient admin;
 

@@ -1,5 +1,6 @@
 package dev.sluice.client;
 
+import dev.sluice.common.Internal;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.data.RestoreEnvs;
 import dev.sluice.common.data.StaleReadsEnv;
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * The list of apps and the routes that several clients share, kept ready for a loss of the meta quorum. Internal: it is public for the Redis
  * gateway only. Thread-safe.
  */
+@Internal
 public final class SharedRoutes {
     private static final long CHECK_MS = 100;
 

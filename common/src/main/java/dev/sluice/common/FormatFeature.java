@@ -4,6 +4,7 @@ package dev.sluice.common;
  * What each format version added to the stored data and to the messages between servers. A server uses a feature only once its cluster
  * writes that version. {@code docs/reference/formats.md} has the details.
  */
+@Internal
 public enum FormatFeature {
     /** The journal records that raise the format and rebuild a cluster. */
     FORMAT_RECORDS(2),

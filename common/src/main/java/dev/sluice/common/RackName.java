@@ -3,6 +3,7 @@ package dev.sluice.common;
 import java.util.regex.Pattern;
 
 /** The syntax of a rack's name. The empty name means that a server has no rack. */
+@Internal
 public final class RackName {
     public static final String EXPECTED = "up to 64 letters, digits and . _ / - (not starting with -), or empty";
 

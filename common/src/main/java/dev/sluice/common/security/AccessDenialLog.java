@@ -1,5 +1,6 @@
 package dev.sluice.common.security;
 
+import dev.sluice.common.Internal;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
@@ -7,6 +8,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Counts denied requests and logs at most one per second, so that a client cannot flood the log. */
+@Internal
 public final class AccessDenialLog {
     private static final Logger LOG = LoggerFactory.getLogger(AccessDenialLog.class);
     private static final long LOG_EVERY_NANOS = TimeUnit.SECONDS.toNanos(1);

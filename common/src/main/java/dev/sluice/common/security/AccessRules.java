@@ -1,5 +1,6 @@
 package dev.sluice.common.security;
 
+import dev.sluice.common.Internal;
 import dev.sluice.common.config.Config;
 import dev.sluice.common.config.ConfigException;
 import dev.sluice.common.config.Option;
@@ -21,6 +22,7 @@ import java.util.Set;
  * @param listsRequired whether an app without readers or writers is closed instead of open
  * @param strangersMax the maximum number of unauthenticated connections
  */
+@Internal
 public record AccessRules(
         boolean on,
         Set<String> servers,

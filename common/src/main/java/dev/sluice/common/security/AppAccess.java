@@ -1,5 +1,6 @@
 package dev.sluice.common.security;
 
+import dev.sluice.common.Internal;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.LinkedHashSet;
@@ -14,6 +15,7 @@ import java.util.stream.Collectors;
  * The per-app access lists, which are stored in app envs. An app without a reader, writer or user list is open to everyone, unless the cluster requires lists. An empty list
  * matches nobody, except that an empty {@code allowed_users} counts as unset, as in Pegasus.
  */
+@Internal
 public final class AppAccess {
     /** Grants read and write access, as in Pegasus. */
     public static final String USERS = "replica_access_controller.allowed_users";

@@ -1,5 +1,6 @@
 package dev.sluice.common.security;
 
+import dev.sluice.common.Internal;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -7,6 +8,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** The app envs that only operators may change, so that an app's own administrators cannot lift its limits. */
+@Internal
 public final class AppLimits {
     public static final String QUOTA = "limits.quota_bytes";
     public static final String ROOTS = "limits.store_roots";

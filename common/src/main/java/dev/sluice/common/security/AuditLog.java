@@ -1,5 +1,6 @@
 package dev.sluice.common.security;
 
+import dev.sluice.common.Internal;
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.text.Secrets;
@@ -8,6 +9,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Logs who has asked for a change or a remote command, and with what outcome. */
+@Internal
 public final class AuditLog {
     public static final String LOGGER = "dev.sluice.audit";
 

@@ -1,5 +1,6 @@
 package dev.sluice.common.security;
 
+import dev.sluice.common.Internal;
 import dev.sluice.common.config.Config;
 import dev.sluice.common.net.ServerAddress;
 import java.util.List;
@@ -13,6 +14,7 @@ import java.util.Set;
  *     another CA or expect another name
  * @param serverUsers the common names that access control accepts as servers; empty if all have this server's name
  */
+@Internal
 public record CertificateUse(
         ServerAddress address,
         String listedHost,

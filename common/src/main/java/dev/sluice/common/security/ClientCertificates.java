@@ -1,5 +1,6 @@
 package dev.sluice.common.security;
 
+import dev.sluice.common.Internal;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -8,6 +9,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /** Records when the certificates of a server's clients expire, so that an alert can fire beforehand. Thread-safe. */
+@Internal
 public final class ClientCertificates {
     /** A nightly job is connected only briefly, so its certificate is remembered until its next run. */
     private static final Duration REMEMBERED = Duration.ofHours(25);

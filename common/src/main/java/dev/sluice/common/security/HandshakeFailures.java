@@ -1,5 +1,6 @@
 package dev.sluice.common.security;
 
+import dev.sluice.common.Internal;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.channels.ClosedChannelException;
@@ -16,6 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Counts failed TLS handshakes, and logs each peer and cause once a minute, up to a limit, so that retries cannot flood the log. */
+@Internal
 public final class HandshakeFailures {
     private static final Logger LOG = LoggerFactory.getLogger(HandshakeFailures.class);
     private static final long PERIOD_NANOS = TimeUnit.MINUTES.toNanos(1);

@@ -1,5 +1,6 @@
 package dev.sluice.common.security;
 
+import dev.sluice.common.Internal;
 import dev.sluice.common.config.Config;
 import dev.sluice.common.config.ConfigException;
 import java.nio.file.Path;
@@ -17,6 +18,7 @@ import javax.security.sasl.SaslServer;
 import org.jspecify.annotations.Nullable;
 
 /** Authenticates clients by their Kerberos service tickets. Uses only the keytab and never contacts the KDC. */
+@Internal
 public final class Kerberos {
     /** The only supported SASL mechanism. */
     public static final String MECHANISM = "GSSAPI";

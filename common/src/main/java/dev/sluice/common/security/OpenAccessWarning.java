@@ -1,5 +1,6 @@
 package dev.sluice.common.security;
 
+import dev.sluice.common.Internal;
 import dev.sluice.common.HostPort;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -7,6 +8,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Warns at startup if a server is reachable from the network without authentication. */
+@Internal
 public final class OpenAccessWarning {
     private static final Logger LOG = LoggerFactory.getLogger(OpenAccessWarning.class);
 

@@ -1,5 +1,6 @@
 package dev.sluice.common.security;
 
+import dev.sluice.common.Internal;
 import io.netty.channel.ChannelPipeline;
 import io.netty.handler.ssl.SslHandler;
 import java.security.cert.X509Certificate;
@@ -11,6 +12,7 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
 /** Extracts the name of a connection's peer: the common name (CN) of its certificate. */
+@Internal
 public final class PeerName {
     /** The name of an unauthenticated peer. */
     public static final String NOBODY = "";

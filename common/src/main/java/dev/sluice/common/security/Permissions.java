@@ -1,5 +1,6 @@
 package dev.sluice.common.security;
 
+import dev.sluice.common.Internal;
 import java.util.List;
 import java.util.Map;
 
@@ -8,6 +9,7 @@ import java.util.Map;
  *
  * @param user the authenticated name; empty if there is none
  */
+@Internal
 public record Permissions(AccessRules rules, AccessDenialLog denials, String user, String address) {
     /** The permissions of every client while access control is off. */
     public static final Permissions ALL = new Permissions(AccessRules.OFF, new AccessDenialLog(), "", "");

@@ -1,11 +1,13 @@
 package dev.sluice.common.security;
 
+import dev.sluice.common.Internal;
 import dev.sluice.wire.internal.AppSize;
 import java.util.Comparator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Explains what uses an app's quota. Deleting rows frees nothing that the write history, a generation or an epoch keeps. */
+@Internal
 public final class QuotaAdvice {
     private static final int PERCENT_MIN = 5;
 

@@ -1,6 +1,9 @@
 package dev.sluice.common.security;
 
+import dev.sluice.common.Internal;
+
 /** The permission that a request requires. */
+@Internal
 public enum Right {
     /** Locate partitions and meta servers, and authenticate. Granted to everyone, unless authentication is mandatory. */
     FIND,

@@ -1,10 +1,12 @@
 package dev.sluice.common.security;
 
+import dev.sluice.common.Internal;
 import dev.sluice.common.config.Option;
 import dev.sluice.common.config.Options;
 import java.util.List;
 
 /** The TLS, authentication and authorization options of every server. */
+@Internal
 public final class SecurityOptions {
     public static final Option<String> TLS = Options.choice("security", "tls", "off", "accepted", "used", "required")
             .defaultValue("off")

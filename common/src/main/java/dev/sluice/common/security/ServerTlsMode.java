@@ -1,5 +1,6 @@
 package dev.sluice.common.security;
 
+import dev.sluice.common.Internal;
 import dev.sluice.common.config.Config;
 import dev.sluice.common.config.ConfigException;
 import dev.sluice.common.config.Option;
@@ -17,6 +18,7 @@ import org.slf4j.LoggerFactory;
  * @param required whether inbound plaintext connections are closed
  * @param certificateRequired whether TLS clients must present a certificate
  */
+@Internal
 public record ServerTlsMode(@Nullable Tls tls, boolean used, boolean required, boolean certificateRequired) {
     private static final Logger LOG = LoggerFactory.getLogger(ServerTlsMode.class);
 

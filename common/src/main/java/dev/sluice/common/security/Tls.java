@@ -1,5 +1,6 @@
 package dev.sluice.common.security;
 
+import dev.sluice.common.Internal;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.config.ConfigException;
 import dev.sluice.common.net.HostNames;
@@ -41,6 +42,7 @@ import org.slf4j.LoggerFactory;
  * <p>New connections and metric scrapes trigger a check for changed certificate files, at most once per second. The previous certificates stay in use until
  * the new files load successfully.
  */
+@Internal
 public final class Tls {
     private static final Logger LOG = LoggerFactory.getLogger(Tls.class);
     private static final long LOOK_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(1);

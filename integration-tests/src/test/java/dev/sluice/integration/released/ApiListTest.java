@@ -1,5 +1,11 @@
 package dev.sluice.integration.released;
 
+import dev.sluice.common.Internal;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.stream.Collectors;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.client.AdminClient;
@@ -18,6 +24,11 @@ import org.junit.jupiter.api.Test;
 /** A type becomes API only by a line in {@code docs/java-api.txt}, never by appearing in the signature of a listed type. */
 final class ApiListTest {
     private static final Pattern OUR_TYPE = Pattern.compile("dev\\.sluice(\\.[a-z0-9]+)+\\.[A-Z]\\w*");
+
+    private static final Path GENERATED = Path.of("../thrift-idl/target/generated-sources/thrift");
+
+    /** Thrift cannot add our annotation to a class, but it copies a doc comment. */
+    private static final String GENERATED_MARK = "Internal: not part of the Java API, and may change in any release.";
 
     /** Releases published these signatures before the list existed. Add nothing here. */
     private static final Set<String> RELEASED_EXPOSURES = Set.of(
@@ -57,6 +68,43 @@ final class ApiListTest {
         assertThat(exposures)
                 .as("keep the internal type out of public signatures, or publish it in docs/java-api.txt")
                 .containsExactlyInAnyOrderElementsOf(RELEASED_EXPOSURES);
+    }
+
+    @Test
+    void exactlyTheUnlistedPublicTypesOfTheApiPackagesAreMarkedInternal() throws Exception {
+        ApiList api = ApiList.read();
+        Set<String> packages = api.types().stream().map(name -> load(name).getPackageName()).collect(Collectors.toSet());
+        List<String> unmarked = new ArrayList<>();
+        for (Path root : sourceRoots()) {
+            for (String name : packages) {
+                for (Path source : children(root.resolve(name.replace('.', '/')))) {
+                    String file = source.getFileName().toString();
+                    if (file.matches("[A-Z]\\w*\\.java")) {
+                        Class<?> type = load(name + "." + file.replace(".java", ""));
+                        boolean isMarked = root.equals(GENERATED) ? Files.readString(source).contains(GENERATED_MARK) : type.isAnnotationPresent(Internal.class);
+                        if (isVisible(type.getModifiers()) && !isMarked) {
+                            unmarked.add(type.getName());
+                        }
+                    }
+                }
+            }
+        }
+
+        assertThat(unmarked).as("list each public type in docs/java-api.txt, or mark it as internal, but not both").containsExactlyInAnyOrderElementsOf(api.types());
+    }
+
+    private static List<Path> sourceRoots() throws IOException {
+        List<Path> roots = new ArrayList<>(List.of(GENERATED));
+        for (String parent : List.of("..", "../bulkload")) {
+            children(Path.of(parent)).forEach(module -> roots.add(module.resolve("src/main/java")));
+        }
+        return roots;
+    }
+
+    private static List<Path> children(Path directory) throws IOException {
+        try (Stream<Path> files = Files.isDirectory(directory) ? Files.list(directory) : Stream.empty()) {
+            return files.toList();
+        }
     }
 
     /** Everything that a program can see of a type and of its nested types. */

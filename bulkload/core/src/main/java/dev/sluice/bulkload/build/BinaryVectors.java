@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.build;
 
+import dev.sluice.common.Internal;
 import dev.sluice.bulkload.rows.ShortBytes;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -13,6 +14,7 @@ import java.util.Arrays;
  * <p>In an entity, a vector is {@link #MARKER}, a zero byte, the size of an element, and then the elements, encoded like any value. No other
  * value starts like that, because a varint of several bytes never ends with zero. Not thread-safe.
  */
+@Internal
 public final class BinaryVectors {
     static final byte MARKER = (byte) 0x80;
     public static final int PREFIX_BYTES = 3;

@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.build;
 
+import dev.sluice.common.Internal;
 import java.util.concurrent.ExecutorService;
 
 /**
@@ -11,6 +12,7 @@ import java.util.concurrent.ExecutorService;
  * @param rowBytesMax maximum row size
  * @param nowWallMs current wall-clock time, from which TTLs are converted to expiry times
  */
+@Internal
 public record BlockReading(
         ExecutorService workers,
         int threads,

@@ -1,9 +1,11 @@
 package dev.sluice.bulkload.build;
 
+import dev.sluice.common.Internal;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /** A row source with a fast path that parses runs of simple rows in blocks. */
+@Internal
 public interface BlockSource extends RowSource {
     /** Consumes and returns the next block of rows, or null if the next row must be read individually. */
     @Nullable

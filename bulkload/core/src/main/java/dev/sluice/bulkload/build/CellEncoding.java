@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.build;
 
+import dev.sluice.common.Internal;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
@@ -9,6 +10,7 @@ import java.util.function.Predicate;
  * How an export wrote a cell that text cannot hold verbatim. Each row lists its encoded cells in the column {@value #COLUMN}, as in
  * {@code hash_key=apostrophe value=base64}, so a build restores the bytes without options and without guessing.
  */
+@Internal
 public enum CellEncoding {
     /** An apostrophe was prepended, so that a spreadsheet does not run the cell as a formula. It is removed before any other decoding. */
     APOSTROPHE,

@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.build;
 
+import dev.sluice.common.Internal;
 import dev.sluice.bulkload.fileset.TableFacts;
 import dev.sluice.common.data.StoredKey;
 import java.nio.charset.StandardCharsets;
@@ -11,6 +12,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /** Counts the fields of a table by name, for the first {@link TableFacts#NAMES_MAX} names in order. */
+@Internal
 public final class ColumnCounter {
     private final NavigableMap<String, long[]> countsByName = new TreeMap<>();
     /** Most records have the same name at the same position, which then need not be decoded. */

@@ -1,9 +1,11 @@
 package dev.sluice.bulkload.build;
 
+import dev.sluice.common.Internal;
 import dev.sluice.bulkload.rows.ShortBytes;
 import java.util.stream.LongStream;
 
 /** Writes integers and decimals as ASCII, eight digits at a time and without allocating. */
+@Internal
 public final class DecimalText {
     /** The space that the target array needs from the offset on. The bytes after the written number may be overwritten. */
     public static final int TARGET_BYTES = 32;

@@ -1,9 +1,11 @@
 package dev.sluice.bulkload.build;
 
+import dev.sluice.common.Internal;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /** A reusable cursor over the fields of an entity, as {@link RecordEncoder} wrote them. */
+@Internal
 public final class EntityFields {
     private byte[] bytes = {};
     private int at;

@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.build;
 
+import dev.sluice.common.Internal;
 import dev.sluice.bulkload.rows.FieldNames;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -13,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * a layout is sorted without them: it consists of a zero byte, the layout's number, and the values. An entity with names never starts with a
  * zero byte. Thread-safe.
  */
+@Internal
 public final class EntityLayouts {
     /** Makes every entity carry its names. */
     public static final EntityLayouts NONE = new EntityLayouts(0);

@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.build;
 
+import dev.sluice.common.Internal;
 import com.fasterxml.jackson.core.io.NumberOutput;
 import java.math.BigDecimal;
 import java.math.MathContext;
@@ -7,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.stream.LongStream;
 
 /** Formats floating-point numbers in Python's notation, with the fewest digits that read back as the same number. */
+@Internal
 public final class FloatText {
     /** The length of the longest text, such as {@code -2.2250738585072014e-308}. */
     static final int BYTES_MAX = 24;

@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.build;
 
+import dev.sluice.common.Internal;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.Serializable;
@@ -9,6 +10,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** A hash key of literal text and columns in braces, such as <code>{id}:profile</code>. A doubled brace is literal. */
+@Internal
 public final class KeyTemplate implements Serializable {
     private static final long serialVersionUID = 1;
     private static final Pattern TOKEN = Pattern.compile("\\{\\{|}}|\\{([^{}]+)}|[^{}]+");

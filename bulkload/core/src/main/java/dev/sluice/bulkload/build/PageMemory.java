@@ -1,10 +1,12 @@
 package dev.sluice.bulkload.build;
 
+import dev.sluice.common.Internal;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Iterator;
 
 /** The memory budget for decoded Parquet pages. Its unreserved part keeps arrays for reuse, because fresh memory is slow. Thread-safe. */
+@Internal
 public final class PageMemory {
     private static final int SPARES_MAX = 64;
     private static final int SPARE_BYTES_MIN = 16 * 1024;

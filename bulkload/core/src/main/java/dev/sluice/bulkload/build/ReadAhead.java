@@ -1,10 +1,12 @@
 package dev.sluice.bulkload.build;
 
+import dev.sluice.common.Internal;
 import java.util.Queue;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** The resources that the readers of all files of a build share. Thread-safe. */
+@Internal
 public final class ReadAhead {
     /** Leaves most of a typical limit of about 1,000 file descriptors for other uses. */
     public static final int VALUE_FILES_MAX = 64;

@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.build;
 
+import dev.sluice.common.Internal;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.sluice.bulkload.rows.ShortBytes;
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * each field, in {@link #NAME_ORDER}. Each is preceded by a varint: its length plus one, or 0 for a null. {@link EntityFields} reads it.
  * An entity with one of the {@link EntityLayouts} omits the names.
  */
+@Internal
 public final class RecordEncoder {
     /** The order of the sort keys that the names become. */
     public static final Comparator<String> NAME_ORDER =

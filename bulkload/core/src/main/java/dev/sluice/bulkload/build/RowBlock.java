@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.build;
 
+import dev.sluice.common.Internal;
 import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.common.data.PartitionHash;
 import dev.sluice.common.data.StoredKey;
@@ -8,6 +9,7 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /** A batch of rows parsed from one file, in input order, each with its partition index. */
+@Internal
 public final class RowBlock {
     /** The file offset of a value that the file does not hold verbatim. */
     public static final long NOT_IN_FILE = -1;

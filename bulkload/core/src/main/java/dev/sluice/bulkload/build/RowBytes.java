@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.build;
 
+import dev.sluice.common.Internal;
 import dev.sluice.common.data.StoredValue;
 import java.io.IOException;
 import java.lang.invoke.MethodHandles;
@@ -12,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * The in-memory layout of a row: key length, value length, key and value. A long value may be replaced by its expiry and the offset of its
  * data in a {@link ValueFile}.
  */
+@Internal
 public final class RowBytes {
     /** The maximum size of a row, and of an input record. */
     public static final int ROW_BYTES_MAX = 8 * 1024 * 1024;

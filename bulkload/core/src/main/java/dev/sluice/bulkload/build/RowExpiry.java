@@ -1,9 +1,11 @@
 package dev.sluice.bulkload.build;
 
+import dev.sluice.common.Internal;
 import dev.sluice.common.data.StoredValue;
 import java.time.Instant;
 
 /** Converts the TTL or expiry time of an input row to its stored form, and checks the range. */
+@Internal
 public final class RowExpiry {
     /** The stored expiry 0 means never, and 1 marks deleted rows. */
     public static final long UNIX_SECONDS_MIN = StoredValue.EXPIRY_EPOCH_UNIX_SECONDS + 2;

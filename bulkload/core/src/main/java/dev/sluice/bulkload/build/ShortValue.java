@@ -1,11 +1,13 @@
 package dev.sluice.bulkload.build;
 
+import dev.sluice.common.Internal;
 import dev.sluice.bulkload.rows.ShortBytes;
 
 /**
  * A null or a value of up to seven bytes, held in a long. Most fields of a table are that short. The bytes of the long, lowest first, are
  * the field as {@link RecordEncoder} writes it, so one store appends it to an entity. The bytes after the value are undefined.
  */
+@Internal
 public final class ShortValue {
     public static final int BYTES_MAX = Long.BYTES - 1;
 

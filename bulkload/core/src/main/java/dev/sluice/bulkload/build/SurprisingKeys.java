@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.build;
 
+import dev.sluice.common.Internal;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.sluice.common.text.ControlCharacters;
@@ -9,6 +10,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Finds keys that clients are unlikely to ask for in their stored form, and keeps the first of each kind. Not thread-safe. */
+@Internal
 public final class SurprisingKeys {
     private static final int BYTES_SHOWN_MAX = 80;
     private static final int FLOAT_BYTES_MAX = 32;

@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.build;
 
+import dev.sluice.common.Internal;
 import dev.sluice.bulkload.fileset.TableFacts;
 import dev.sluice.bulkload.rows.FieldRun;
 import java.util.Arrays;
@@ -7,6 +8,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** Collects the {@link TableFacts} of a partition while its entities are written. */
+@Internal
 public final class TableCounter {
     private final ColumnCounter withValue = new ColumnCounter();
     private final ColumnCounter withNull = new ColumnCounter();

@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.build;
 
+import dev.sluice.common.Internal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.MappedByteBuffer;
@@ -15,6 +16,7 @@ import java.util.List;
  * An input file from which long values are read lazily, when they are written in key order. Reference-counted: the last close releases the
  * file. Only one thread may hold and close it; several may read.
  */
+@Internal
 public final class ValueFile implements AutoCloseable {
     /** A memory mapping must be smaller than 2 GiB. */
     private static final int MAPPED_BYTES = 1 << 30;

@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.copy;
 
+import dev.sluice.common.Internal;
 import dev.sluice.bulkload.build.BuildOptions;
 import dev.sluice.bulkload.build.BuildProgress;
 import dev.sluice.bulkload.build.BuildProgress.Phase;
@@ -55,6 +56,7 @@ import java.util.function.Consumer;
  * N / g}, with that many files open at once. Unless the store is local, one group of the old set must fit on the local disk.
  * If a group has more than {@value #PARTITIONS_OPEN_MAX} old or new partitions, all rows are sorted on the local disk instead.
  */
+@Internal
 public final class FileSetResharder {
     private static final int ROWS_BETWEEN_REPORTS = 1024;
 

@@ -1,9 +1,11 @@
 package dev.sluice.bulkload.fileset;
 
+import dev.sluice.common.Internal;
 import java.util.ArrayList;
 import java.util.List;
 
 /** The configurable limits that a cluster applies to a valid file set. The tools warn about a set that exceeds their defaults. */
+@Internal
 public final class ClusterLimits {
     /** Smaller files count as tiny. Many tiny files burden the storage engine out of proportion to their size. */
     public static final long TINY_BYTES = 8L << 20;

@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.fileset;
 
+import dev.sluice.common.Internal;
 import dev.sluice.common.text.ControlCharacters;
 import java.util.Collection;
 import java.util.Collections;
@@ -17,6 +18,7 @@ import java.util.stream.Stream;
  *
  * @param values as {@link TableFacts#values}
  */
+@Internal
 public record ColumnCounts(long entities, Map<String, Long> values) {
     /** A column that keeps less than this has lost most of its values. */
     public static final int MOST_PERCENT = 50;

@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.sst;
 
+import dev.sluice.common.Internal;
 import dev.sluice.bulkload.fileset.Layer;
 import dev.sluice.bulkload.rows.FieldRun;
 import dev.sluice.bulkload.rows.SliceCursor;
@@ -18,6 +19,7 @@ import java.util.function.Function;
  * Merges layers without copying their rows. For equal keys the last layer wins, also with a deletion mark or a tombstone. One file of each
  * layer is open at a time. Fails with {@link SstException} if a file is corrupt. Not thread-safe.
  */
+@Internal
 public final class LayerMerge extends SliceCursor implements AutoCloseable {
     private static final Observer NOBODY = (count, bytes, values, value, valueLength) -> {};
 

@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.sst;
 
+import dev.sluice.common.Internal;
 import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.rows.SliceCursor;
 import dev.sluice.bulkload.table.PendingRows;
@@ -26,6 +27,7 @@ import org.rocksdb.SstFileReader;
 import org.rocksdb.TableProperties;
 
 /** Applies changes to the files of one layer. A file without a change is linked, and any other is copied by a {@link TablePatcher}. Internal. */
+@Internal
 public final class LayerPatcher {
     static {
         RocksDB.loadLibrary();

@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.sst;
 
+import dev.sluice.common.Internal;
 import dev.sluice.bulkload.table.Codec;
 import dev.sluice.bulkload.table.TableWriter;
 import java.io.IOException;
@@ -10,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  * Estimates the size of a partition's files if they were written in full, by encoding evenly spaced runs of its rows. The size of keys and
  * values cannot tell: one column may hold most of the compressed bytes. Internal, and not thread-safe.
  */
+@Internal
 public final class PlainSize {
     /** The minimum compressed size of a sample that omits rows. */
     private static final long SAMPLE_BYTES = 512 * 1024;

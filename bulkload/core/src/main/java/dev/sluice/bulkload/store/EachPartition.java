@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.store;
 
+import dev.sluice.common.Internal;
 import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.work.ParallelFiles;
 import dev.sluice.bulkload.work.StoppedException;
@@ -11,6 +12,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.IntStream;
 
 /** Visits the partitions of a stored set concurrently, because a single connection is slow. */
+@Internal
 public final class EachPartition {
     private EachPartition() {}
 

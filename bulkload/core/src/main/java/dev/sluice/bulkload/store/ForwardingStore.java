@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.store;
 
+import dev.sluice.common.Internal;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.List;
@@ -8,6 +9,7 @@ import java.util.OptionalLong;
 import java.util.function.Predicate;
 
 /** Base class for store decorators. */
+@Internal
 public abstract class ForwardingStore implements BlockStore {
     protected final BlockStore store;
 

@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.store;
 
+import dev.sluice.common.Internal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +16,7 @@ import org.slf4j.LoggerFactory;
  * <p>The files get read permission for everyone, and the group directory alone restricts access. Group permissions would not suffice:
  * when an owner outside the group changes a directory's mode, Linux clears its set-group-ID bit, so its files get another group.
  */
+@Internal
 public final class GroupAccess {
     private static final Logger LOG = LoggerFactory.getLogger(GroupAccess.class);
     private static final int GROUP_DIRECTORY = 02050;

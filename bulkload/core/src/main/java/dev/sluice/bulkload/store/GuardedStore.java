@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.store;
 
+import dev.sluice.common.Internal;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import java.io.IOException;
 import java.io.InputStream;
@@ -16,6 +17,7 @@ import java.util.function.Predicate;
  * them with its own privileges. Every call is therefore checked. It is no {@link ForwardingStore}, which would pass on a new method
  * unchecked.
  */
+@Internal
 public final class GuardedStore implements BlockStore {
     private final BlockStore store;
     private final Guard guard;

@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.store;
 
+import dev.sluice.common.Internal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -10,6 +11,7 @@ import java.util.Objects;
 import java.util.Optional;
 
 /** Finds where the paths of a store are on this machine. */
+@Internal
 public final class LocalPaths {
     /** The limit of Linux. */
     private static final int LINKS_MAX = 40;

@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.store;
 
+import dev.sluice.common.Internal;
 import dev.sluice.bulkload.work.StopSignal;
 import java.io.IOException;
 import java.io.InputStream;
@@ -14,6 +15,7 @@ import org.slf4j.LoggerFactory;
  * A view of a store that retries each read by the {@link StorePolicy}. A transfer resumes where it broke off. Only the writer of a file can
  * repeat a write, which it does with {@link Patience}.
  */
+@Internal
 public final class RetryingStore extends ForwardingStore {
     private static final Logger LOG = LoggerFactory.getLogger(RetryingStore.class);
 

@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.store;
 
+import dev.sluice.common.Internal;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -15,6 +16,7 @@ import java.util.stream.Stream;
  * Recognizes the directories in which servers keep their data. It goes by their contents and not by the configuration, because other
  * servers may run on the same machine. All methods block.
  */
+@Internal
 public final class ServerDirectories {
     private static final int IDENTITY_BYTES_MAX = 4096;
 

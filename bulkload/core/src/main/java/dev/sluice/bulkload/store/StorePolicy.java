@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.store;
 
+import dev.sluice.common.Internal;
 import dev.sluice.bulkload.fileset.Remedy;
 import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.common.rpc.StoreHints;
@@ -7,6 +8,7 @@ import dev.sluice.common.time.Backoff;
 import java.util.OptionalLong;
 
 /** The rules for all block store calls: which failures are retried, for how long, and when work counts as stalled or hung. */
+@Internal
 public final class StorePolicy {
     /** The default of {@code retry_seconds}. It outlasts a fault of two minutes. */
     public static final long RETRY_MS = 180_000;

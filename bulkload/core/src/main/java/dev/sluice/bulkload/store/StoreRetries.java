@@ -1,10 +1,12 @@
 package dev.sluice.bulkload.store;
 
+import dev.sluice.common.Internal;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import java.util.function.LongSupplier;
 
 /** Applies the {@link StorePolicy} to the consecutive failures of one request or transfer. Not thread-safe. */
+@Internal
 public final class StoreRetries {
     private final long retryMs;
     private final LongSupplier nowMs;

@@ -1,11 +1,13 @@
 package dev.sluice.bulkload.store;
 
+import dev.sluice.common.Internal;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.time.Clock;
 import dev.sluice.common.time.SystemClock;
 
 /** The time in which calls are retried. A simulated store implements this interface, so that its callers wait in virtual time. */
+@Internal
 public interface StoreTime {
     StoreTime REAL = new StoreTime() {
         private final Clock clock = new SystemClock();

@@ -1,8 +1,10 @@
 package dev.sluice.bulkload.store;
 
+import dev.sluice.common.Internal;
 import java.util.List;
 
 /** Short-lived keys for a store, which replace those of the user. Thread-safe. */
+@Internal
 public interface VendedCredentials {
     /** The token is empty if there is none. */
     record Keys(String id, String secret, String token) {

@@ -1,6 +1,9 @@
 package dev.sluice.bulkload.work;
 
+import dev.sluice.common.Internal;
+
 /** Runs the cleanup of canceled work. The clients of S3 and HDFS send no request from an interrupted thread. */
+@Internal
 public final class Cleanup {
     private Cleanup() {}
 

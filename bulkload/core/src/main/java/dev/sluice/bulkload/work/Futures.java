@@ -1,10 +1,12 @@
 package dev.sluice.bulkload.work;
 
+import dev.sluice.common.Internal;
 import java.io.IOException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 
 /** Waits for the short tasks that read ahead in an input. */
+@Internal
 public final class Futures {
     private Futures() {}
 

@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.work;
 
+import dev.sluice.common.Internal;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -19,6 +20,7 @@ import org.slf4j.LoggerFactory;
  * A bounded thread pool in which the tasks of one key occupy only a part of the threads, so that tasks that hang do not delay those of
  * other keys. Threads start on demand and end when idle. Thread-safe.
  */
+@Internal
 public final class KeyedThreadPool implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(KeyedThreadPool.class);
 

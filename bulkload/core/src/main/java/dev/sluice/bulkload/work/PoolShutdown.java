@@ -1,8 +1,10 @@
 package dev.sluice.bulkload.work;
 
+import dev.sluice.common.Internal;
 import java.util.concurrent.ExecutorService;
 
 /** Shuts down pools whose threads may hang in a store. */
+@Internal
 public final class PoolShutdown {
     private PoolShutdown() {}
 

@@ -1,11 +1,13 @@
 package dev.sluice.bulkload.write;
 
+import dev.sluice.common.Internal;
 import dev.sluice.bulkload.build.BuildProgress;
 import dev.sluice.bulkload.build.BuildProgress.Phase;
 import dev.sluice.bulkload.build.RowSource;
 import java.util.function.Consumer;
 
 /** Tracks a build's progress from several threads, and reports it to a listener one call at a time. */
+@Internal
 public final class BuildProgressTracker {
     private final Consumer<BuildProgress> listener;
     private Phase phase = Phase.READING;

@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.write;
 
+import dev.sluice.common.Internal;
 import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.fileset.Manifest;
@@ -26,6 +27,7 @@ import org.slf4j.LoggerFactory;
  * Uploads the files of a set under names unique to this build, so that an older set stays intact meanwhile. {@link SetSwitch} commits them
  * as a set.
  */
+@Internal
 public final class FileSetUploader {
     private static final Logger LOG = LoggerFactory.getLogger(FileSetUploader.class);
 

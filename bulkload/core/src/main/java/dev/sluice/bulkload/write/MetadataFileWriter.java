@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.write;
 
+import dev.sluice.common.Internal;
 import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.store.BlockStoreException;
 import dev.sluice.bulkload.store.BlockWriter;
@@ -14,6 +15,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Writes and deletes the metadata files of a set, and optionally the sidecar files that Pegasus requires in a local directory. */
+@Internal
 public final class MetadataFileWriter {
     private static final Logger LOG = LoggerFactory.getLogger(MetadataFileWriter.class);
     private static final String SIDECAR_SUFFIX = ".meta";

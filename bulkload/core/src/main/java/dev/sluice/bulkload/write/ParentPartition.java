@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.write;
 
+import dev.sluice.common.Internal;
 import dev.sluice.bulkload.build.UnfitParentException;
 import dev.sluice.bulkload.fileset.Layer;
 import dev.sluice.bulkload.fileset.Manifest;
@@ -22,6 +23,7 @@ import java.util.stream.IntStream;
  * The layers that an incremental checkpoint or a changes-only set reuses from a partition of its parent. They are linked into the new
  * set's directory, so neither set depends on the other.
  */
+@Internal
 public final class ParentPartition {
     /**
      * Every layer slows a restore slightly. At this count only the first layer is reused, and all changes since then form one new layer.

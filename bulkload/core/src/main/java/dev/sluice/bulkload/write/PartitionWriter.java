@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.write;
 
+import dev.sluice.common.Internal;
 import dev.sluice.bulkload.fileset.Manifest;
 import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.fileset.SstFileName;
@@ -25,6 +26,7 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /** Writes the files of one partition. */
+@Internal
 public final class PartitionWriter {
     private static final int ROWS_BETWEEN_REPORTS = 1024;
 

@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.write;
 
+import dev.sluice.common.Internal;
 import dev.sluice.bulkload.build.BuildOptions;
 import dev.sluice.bulkload.rows.DuplicateKeys;
 import dev.sluice.bulkload.rows.MergeCursor;
@@ -10,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /** Sorts stored rows by partition and key, on disk if they exceed the memory limit. Not thread-safe. */
+@Internal
 public final class StoredRowSorter implements AutoCloseable {
     private final MemoryPlan plan;
     private final int partitionCount;

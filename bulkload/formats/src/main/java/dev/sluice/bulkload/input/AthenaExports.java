@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.input;
 
+import dev.sluice.common.Internal;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.sluice.bulkload.input.remote.StoreFileSystem;
@@ -10,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Athena writes the manifest of an UNLOAD to the query result location, away from the data. */
+@Internal
 public final class AthenaExports {
     private AthenaExports() {}
 

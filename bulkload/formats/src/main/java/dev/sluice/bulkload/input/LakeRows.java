@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.input;
 
+import dev.sluice.common.Internal;
 import dev.sluice.bulkload.build.ReadOptions;
 import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.bulkload.input.lake.LakeSnapshot;
@@ -8,6 +9,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /** Opens lake tables as sources of rows. Unlike {@link RowReaders}, it is not public API. */
+@Internal
 public final class LakeRows {
     private LakeRows() {}
 

@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.input;
 
+import dev.sluice.common.Internal;
 import dev.sluice.bulkload.build.BadRowException;
 import dev.sluice.bulkload.build.BinaryVectors;
 import dev.sluice.bulkload.build.BlockReading;
@@ -14,6 +15,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** An open Parquet file, as the Parquet plugin reads it. Select columns first, then read rows. Errors do not name the file. */
+@Internal
 public interface ParquetInput extends Closeable {
     /** The service that the plugin provides. */
     interface Provider {
