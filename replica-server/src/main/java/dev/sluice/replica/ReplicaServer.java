@@ -197,7 +197,6 @@ public final class ReplicaServer implements AutoCloseable {
         RocksEngineFactory engines =
                 closeOnShutdown(new RocksEngineFactory(engineOptions(threads), faults, openFiles.engineFilesMax()));
         BlockStores stores = closeOnShutdown(blockStores());
-        ThreadEventLoop control = closeOnShutdown(new ThreadEventLoop("replica-control-" + address.port()));
         NodeThrottle throttle = new NodeThrottle(config, clock, ALL_PROCESSORS_BUT_ONE);
         NodeLoads loads = closeOnShutdown(new NodeLoads(new NodeLoads.World(
                 files,
@@ -220,6 +219,8 @@ public final class ReplicaServer implements AutoCloseable {
                 Integer.MAX_VALUE));
         ExecutorService saving = Executors.newCachedThreadPool(new LoadThreads("replica-save-" + address.port() + "-"));
         opened.push(() -> PoolShutdown.withoutWaiting(saving));
+        // The loops open after the pools, so that they close first: a timer must not submit work to a closed pool.
+        ThreadEventLoop control = closeOnShutdown(new ThreadEventLoop("replica-control-" + address.port()));
         List<ThreadEventLoop> loops = new ArrayList<>();
         for (int i = 0; i < threads.loopsPerDisk() * disks.usable().size(); i++) {
             loops.add(closeOnShutdown(new ThreadEventLoop("replica-loop-" + address.port() + "-" + i)));

@@ -1,5 +1,8 @@
 package dev.sluice.replica;
 
+import java.lang.reflect.Field;
+import java.util.Collection;
+import dev.sluice.common.time.ThreadEventLoop;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -106,6 +109,18 @@ class ReplicaServerTest {
         assertThat(read.getServer()).isEqualTo(node(0).toString());
         assertThat(get(node(0), "absent").getError()).isEqualTo(1);
         assertSameRowsEverywhere(2, 0, 1, 2);
+    }
+
+    /** A closed pool rejects the work of a timer with an exception, whereas a closed loop drops a pool's result. */
+    @Test
+    void everyEventLoopClosesBeforeThePools() throws ReflectiveOperationException {
+        Field opened = ReplicaServer.class.getDeclaredField("opened");
+        opened.setAccessible(true);
+        List<Object> closingOrder = List.copyOf((Collection<?>) opened.get(servers.get(0)));
+
+        assertThat(closingOrder).hasAtLeastOneElementOfType(ThreadEventLoop.class);
+        assertThat(closingOrder.stream().dropWhile(each -> !(each instanceof BoundedThreadPool || each instanceof DiskThreads)))
+                .isNotEmpty().doesNotHaveAnyElementsOfTypes(ThreadEventLoop.class);
     }
 
     @Test
