@@ -1,5 +1,7 @@
 package dev.sluice.bulkload.input;
 
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import dev.sluice.bulkload.build.BadRowException;
 import dev.sluice.bulkload.build.BlockReading;
 import dev.sluice.bulkload.build.BlockSource;
@@ -48,6 +50,9 @@ import org.slf4j.LoggerFactory;
  */
 final class InputFiles implements BlockSource {
     private static final Logger LOG = LoggerFactory.getLogger(InputFiles.class);
+
+    /** Includes the extensions of files whose compression only their content reveals. */
+    private static final Pattern COMPRESSED_NAME = Pattern.compile("(?i)\\.(gz|gzip|bgz|bz2|bzip2|xz|(?<zstd>zstd?))$");
 
     /**
      * One logical input: a file, or the pieces of a split file.
@@ -164,7 +169,7 @@ final class InputFiles implements BlockSource {
                 long size = piece.equals(RowReaders.STANDARD_INPUT) ? 0 : Files.size(piece);
                 total += size;
                 if (size == 0) {
-                    warnIfCompressed(piece);
+                    refuseIfCompressed(piece);
                 }
             }
         }
@@ -437,12 +442,22 @@ final class InputFiles implements BlockSource {
         firstBadRowOfArgument = null;
     }
 
-    /** A named pipe has no size either. */
-    private void warnIfCompressed(Path empty) {
-        String name = empty.toString();
-        if (!InputCompression.withoutExtension(name).equals(name) && Files.isRegularFile(empty)) {
-            findings.warn("empty", name + ": has 0 bytes, not even a header: its writer may have failed");
+    /**
+     * Compressed data has a header even without records, so an empty file was truncated. Only some zstd libraries write nothing
+     * for no data, which the user must confirm. A named pipe has no size either.
+     */
+    private void refuseIfCompressed(Path empty) throws IOException {
+        Matcher name = COMPRESSED_NAME.matcher(empty.toString());
+        if (!name.find() || !Files.isRegularFile(empty)) {
+            return;
         }
+        String problem = empty + ": has 0 bytes, not even the header of a compressed file";
+        boolean isZstd = name.group("zstd") != null;
+        if (!(isZstd && mayBeEmpty)) {
+            throw new IOException(problem + ", so its records may be lost: export or copy it again. If it is meant to have no records, delete it"
+                    + (isZstd ? " or use --allow-empty" : ""));
+        }
+        findings.warn("empty", problem + ": its writer may have failed");
     }
 
     private boolean mayBeSplitPart(Path file) throws IOException {

@@ -86,13 +86,36 @@ class InputCompressionTest {
 
     @ParameterizedTest
     @CsvSource({".gz", ".bz2", ".xz", ".zst"})
-    void aCompressedPartWithoutAnyByteGetsAWarning(String end) throws Exception {
+    void partsWithoutRecordsAndMarkersAreHarmless(String end) throws Exception {
         Files.write(directory.resolve("part-0.csv" + end), compress(TEXT, end));
         Files.createFile(directory.resolve("part-1.csv"));
+        Files.write(directory.resolve("part-2.csv" + end), compress(new byte[0], end));
+        Files.createFile(directory.resolve("_SUCCESS"));
+        Files.createFile(directory.resolve(".part-3.csv" + end));
         assertThat(warnings(directory)).isEmpty();
+    }
 
-        Files.createFile(directory.resolve("part-2.csv" + end));
-        assertThat(warnings(directory)).singleElement().asString().contains("part-2.csv" + end + ": has 0 bytes");
+    @ParameterizedTest
+    @CsvSource({".csv.gz", ".csv.bz2", ".jsonl.xz", ".csv.zst", ".GZ", ".csv.gzip", ".zstd"})
+    void aCompressedPartWithoutAnyByteIsRefused(String end) throws Exception {
+        Files.write(directory.resolve("part-0.csv"), TEXT);
+        Path empty = Files.createFile(directory.resolve("part-1" + end));
+        assertThatThrownBy(() -> warnings(directory)).hasMessageStartingWith(empty + ": has 0 bytes");
+        assertThatThrownBy(() -> warnings(empty)).hasMessageStartingWith(empty + ": has 0 bytes");
+    }
+
+    @Test
+    void allowingEmptyInputAcceptsZeroBytesOnlyForZstd() throws Exception {
+        ReadOptions options = new ReadOptions(Columns.DEFAULTS, true);
+        Files.write(directory.resolve("part-0.csv"), TEXT);
+        Files.createFile(directory.resolve("part-1.csv.zst"));
+        try (RowSource rows = RowReaders.openAll(List.of(directory), Optional.empty(), options, true)) {
+            assertThat(RowFormatTest.read(rows)).containsExactly("a||1|0");
+            assertThat(rows.warnings(0)).singleElement().asString().contains("part-1.csv.zst: has 0 bytes");
+        }
+        Files.createFile(directory.resolve("part-2.csv.gz"));
+        assertThatThrownBy(() -> RowReaders.openAll(List.of(directory), Optional.empty(), options, true))
+                .hasMessageContaining("part-2.csv.gz: has 0 bytes");
     }
 
     @Test
