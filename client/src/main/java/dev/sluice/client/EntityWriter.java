@@ -1,7 +1,7 @@
 package dev.sluice.client;
 
-import dev.sluice.common.Internal;
 import dev.sluice.common.ErrorCode;
+import dev.sluice.common.Internal;
 import dev.sluice.common.rpc.DataRpcs;
 import dev.sluice.common.rpc.EntityOperations;
 import dev.sluice.wire.data.EntityOperation;

@@ -1,10 +1,10 @@
 package dev.sluice.client;
 
-import dev.sluice.common.Internal;
 import static dev.sluice.client.ClientException.await;
 
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.FormatFeature;
+import dev.sluice.common.Internal;
 import dev.sluice.wire.admin.BackupItem;
 import dev.sluice.wire.admin.CreateAppResponse;
 import dev.sluice.wire.admin.QueryBackupStatusRequest;

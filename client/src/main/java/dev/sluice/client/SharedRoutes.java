@@ -1,7 +1,7 @@
 package dev.sluice.client;
 
-import dev.sluice.common.Internal;
 import dev.sluice.common.ErrorCode;
+import dev.sluice.common.Internal;
 import dev.sluice.common.data.RestoreEnvs;
 import dev.sluice.common.data.StaleReadsEnv;
 import dev.sluice.common.rpc.AdminRpcs;

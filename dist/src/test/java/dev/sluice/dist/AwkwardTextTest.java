@@ -208,7 +208,7 @@ final class AwkwardTextTest {
                 sluice("fileset", "reshard", set, "--to=" + root.resolve("two"), "-p=2")
                         .succeeded();
             }
-            assertThat(built.succeeded().out()).contains("1 row in 1 file", "1 bad row");
+            assertThat(built.succeeded().out()).contains("1 row in 1 file", "1 bad record");
             assertThat(place.resolve(name + ".bad")).isNotEmptyFile();
             assertThat(sluice(
                                     "fileset",

@@ -1,8 +1,5 @@
 package dev.sluice.replica;
 
-import java.lang.reflect.Field;
-import java.util.Collection;
-import dev.sluice.common.time.ThreadEventLoop;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -21,6 +18,7 @@ import dev.sluice.common.rpc.RpcException;
 import dev.sluice.common.rpc.RpcLimits;
 import dev.sluice.common.rpc.client.NettyRpcClient;
 import dev.sluice.common.rpc.transport.RpcIo;
+import dev.sluice.common.time.ThreadEventLoop;
 import dev.sluice.wire.Blob;
 import dev.sluice.wire.admin.Command;
 import dev.sluice.wire.data.BatchGetRequest;
@@ -41,11 +39,13 @@ import dev.sluice.wire.internal.ReplicaRole;
 import java.io.IOException;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
+import java.lang.reflect.Field;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -119,8 +119,10 @@ class ReplicaServerTest {
         List<Object> closingOrder = List.copyOf((Collection<?>) opened.get(servers.get(0)));
 
         assertThat(closingOrder).hasAtLeastOneElementOfType(ThreadEventLoop.class);
-        assertThat(closingOrder.stream().dropWhile(each -> !(each instanceof BoundedThreadPool || each instanceof DiskThreads)))
-                .isNotEmpty().doesNotHaveAnyElementsOfTypes(ThreadEventLoop.class);
+        assertThat(closingOrder.stream()
+                        .dropWhile(each -> !(each instanceof BoundedThreadPool || each instanceof DiskThreads)))
+                .isNotEmpty()
+                .doesNotHaveAnyElementsOfTypes(ThreadEventLoop.class);
     }
 
     @Test

@@ -58,7 +58,7 @@ final class BackupImport {
         long startMs = clock.nowMs();
         long nowWallMs = clock.wallMs();
         int count = partitions == 0 ? backup.partitions().size() : partitions;
-        BuildProgressFormatter text = new BuildProgressFormatter();
+        BuildProgressFormatter text = new BuildProgressFormatter("row");
         BuildResult result = new BackupConverter(backup, set.store(), set.location(), temporary, nowWallMs)
                 .build(partitions, report, stop, progress -> {
                     long elapsedMs = clock.nowMs() - startMs;

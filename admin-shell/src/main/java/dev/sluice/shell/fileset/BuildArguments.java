@@ -42,7 +42,7 @@ public final class BuildArguments {
     @Option(
             names = "--preview",
             description =
-                    "Print the detected format, the column mapping and the first rows. Writes nothing, and needs no"
+                    "Print the detected format, the column mapping and the first records. Writes nothing, and needs no"
                             + " --root, --app or --partitions.")
     private boolean isPreview;
 
@@ -54,16 +54,17 @@ public final class BuildArguments {
 
     @Option(
             names = "--max-errors",
-            paramLabel = "<rows>",
+            paramLabel = "<records>",
             description =
-                    "Maximum number of bad rows to skip before the build fails (default: 0, or 1000 with --bad-rows).")
+                    "Maximum number of bad records to skip before the build fails (default: 0, or 1000 with --bad-rows).")
     private @Nullable Long badRowsMax;
 
     @Option(
             names = "--bad-rows",
             paramLabel = "<file>",
-            description = "Write skipped rows to this file, as JSON objects with line, reason and row. A bad-rows file"
-                    + " from an earlier build is overwritten.")
+            description =
+                    "Write skipped records to this file, as JSON objects with line, reason and row. A bad-rows file"
+                            + " from an earlier build is overwritten.")
     private @Nullable Path badRowsFile;
 
     @Option(
@@ -71,7 +72,7 @@ public final class BuildArguments {
             converter = ByteSize.Converter.class,
             paramLabel = "<bytes>",
             description = "Memory limit of the entire process, at least 160M. Assumes the JVM options of bin/sluice."
-                    + " A row may use 1/16 of the memory above 144M,"
+                    + " A record may use 1/16 of the memory above 144M,"
                     + " up to 8M (default: half of the available memory, at least 256M).")
     private @Nullable ByteSize memory;
 
@@ -112,6 +113,7 @@ public final class BuildArguments {
 
     private long bytesForOthers;
     private long bytesForTable;
+    private String duplicateKeys = "";
 
     public boolean isPreview() {
         return isPreview;
@@ -197,18 +199,19 @@ public final class BuildArguments {
     public BuildResult build(FileSetBuilder builder, RowSource rows, StopSignal stop, ProgressDisplay line)
             throws BuildException, IOException, StoppedException {
         try (BadRowsFile badRows = BadRowsFile.open(badRowsFile)) {
-            BuildResult result = builder.build(rows, stop, show(line, new SystemClock().nowMs()), badRows);
+            BuildResult result = builder.reportingDuplicates(keys -> duplicateKeys = keys)
+                    .build(rows, stop, show(line, "record", new SystemClock().nowMs()), badRows);
             line.clear();
             return result;
         }
     }
 
     public void printRefusal(PrintWriter err, BuildException refusal) {
-        err.println("ERROR: too many bad rows (--max-errors=" + badRowsMax() + "):");
+        err.println("ERROR: too many bad records (--max-errors=" + badRowsMax() + "):");
         print(err, refusal.firstBadRows());
     }
 
-    /** Reports deletes, reused files, and the input rows that are not in the set. */
+    /** Reports deletes, reused files, and the input records that are not in the set. */
     public void printDetails(PrintWriter out, BuildResult result) {
         if (result.deletes() > 0) {
             out.println("the set deletes " + CountFormat.of(result.deletes(), "key"));
@@ -219,10 +222,11 @@ public final class BuildArguments {
         }
         result.fullReason().ifPresent(reason -> out.println(ControlCharacters.escape(reason)));
         if (result.duplicates() > 0) {
-            out.println(CountFormat.of(result.duplicates(), "row") + " skipped because a later row has the same key");
+            out.println(CountFormat.of(result.duplicates(), "record")
+                    + " skipped because a later record has the same key, such as " + duplicateKeys);
         }
         if (result.badRows() > 0) {
-            out.println(CountFormat.of(result.badRows(), "bad row") + " skipped"
+            out.println(CountFormat.of(result.badRows(), "bad record") + " skipped"
                     + (badRowsFile == null ? "" : " and written to " + ControlCharacters.escape(badRowsFile))
                     + (result.badRows() == 1 ? ":" : ", starting with:"));
             print(out, result.firstBadRows());
@@ -240,9 +244,9 @@ public final class BuildArguments {
     }
 
     /** Returns a listener that shows the progress of a build which started at {@code startMs}. */
-    public static Consumer<BuildProgress> show(ProgressDisplay line, long startMs) {
+    public static Consumer<BuildProgress> show(ProgressDisplay line, String unit, long startMs) {
         SystemClock clock = new SystemClock();
-        BuildProgressFormatter text = new BuildProgressFormatter();
+        BuildProgressFormatter text = new BuildProgressFormatter(unit);
         return progress -> {
             long elapsedMs = clock.nowMs() - startMs;
             text.trackPhase(progress, elapsedMs);

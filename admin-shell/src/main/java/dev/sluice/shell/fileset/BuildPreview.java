@@ -62,10 +62,10 @@ final class BuildPreview {
         rows.description().forEach(detected::add);
         out.println(detected);
         out.println(table);
-        out.println("Preview only: nothing was written, and later rows were not checked.");
+        out.println("Preview only: nothing was written, and later records were not checked.");
         out.flush();
         InterruptibleCommand.warn(err, rows.warnings(nowWallMs));
-        badRows.forEach(row -> err.println((fails ? "ERROR" : "WARNING") + ": bad row: " + row));
+        badRows.forEach(row -> err.println((fails ? "ERROR" : "WARNING") + ": bad record: " + row));
         err.flush();
         return fails ? 1 : 0;
     }

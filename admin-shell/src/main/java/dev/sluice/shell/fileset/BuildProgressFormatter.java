@@ -10,9 +10,15 @@ final class BuildProgressFormatter {
     private static final int BAR_CHARACTERS = 24;
     private static final double FRACTION_FOR_ESTIMATE_MIN = 0.01;
 
+    private final String unit;
     private long rowsAtPhase;
     private long phaseBegunMs;
     private BuildProgress.Phase phase = BuildProgress.Phase.READING;
+
+    /** The unit is "record" for an input, and "row" for stored data. */
+    BuildProgressFormatter(String unit) {
+        this.unit = unit;
+    }
 
     /** Records the start of each phase. Must be called for every progress update, in order. */
     void trackPhase(BuildProgress progress, long elapsedMs) {
@@ -35,8 +41,8 @@ final class BuildProgressFormatter {
                 "#".repeat(filled),
                 "-".repeat(BAR_CHARACTERS - filled),
                 (int) (fraction * 100),
-                CountFormat.of(rows(progress), "row"),
-                CountFormat.of(rate(progress, elapsedMs), "row"),
+                CountFormat.of(rows(progress), unit),
+                CountFormat.of(rate(progress, elapsedMs), unit),
                 DisplayFormats.bytes(progress.sstBytesWritten()),
                 eta(fraction, elapsedMs));
     }

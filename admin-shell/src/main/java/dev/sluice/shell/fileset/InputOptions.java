@@ -46,7 +46,7 @@ public final class InputOptions {
                     "Input format: csv, tsv, jsonl, postgres, mysql or parquet (default: detected from the file names).")
     private @Nullable String format;
 
-    @Option(names = "--no-header", description = "Treat the first row of CSV or TSV as data, not as a header.")
+    @Option(names = "--no-header", description = "Treat the first record of CSV or TSV as data, not as a header.")
     private boolean hasNoHeader;
 
     @Option(
@@ -66,7 +66,7 @@ public final class InputOptions {
             names = "--quotes",
             negatable = true,
             description = "Treat double quotes around a field as quoting; --no-quotes treats them as data"
-                    + " (default: quoting in CSV, detected from the first rows in TSV).")
+                    + " (default: quoting in CSV, detected from the first records in TSV).")
     private @Nullable Boolean hasQuotes;
 
     @Option(
@@ -82,7 +82,7 @@ public final class InputOptions {
                     + " (default: decoded only with --format=postgres).")
     private @Nullable Boolean hasBytea;
 
-    @Option(names = "--allow-empty", description = "Accept input that has no rows.")
+    @Option(names = "--allow-empty", description = "Accept input that has no records.")
     private boolean mayBeEmpty;
 
     @Option(
@@ -103,7 +103,7 @@ public final class InputOptions {
             names = "--duplicates",
             paramLabel = "refuse|allow",
             description =
-                    "Fail if two rows have the same key, or keep the last (default: refuse for lake tables, otherwise allow).")
+                    "Fail if two records have the same key, or keep the last (default: refuse for lake tables, otherwise allow).")
     private @Nullable String duplicates;
 
     @Option(
@@ -115,7 +115,7 @@ public final class InputOptions {
     @Option(
             names = "--value",
             paramLabel = "<column>",
-            description = "Value column, or * for the entire row (default: value).")
+            description = "Value column, or * for the entire record (default: value).")
     private @Nullable String value;
 
     @Option(
@@ -144,7 +144,7 @@ public final class InputOptions {
             names = "--delete",
             paramLabel = "<column>",
             description =
-                    "Column that marks a row as the delete of its key: true, t, yes, y or 1. Other rows have false, f, no, n, 0 or nothing there. With --fields=*, it deletes the entity.")
+                    "Column that marks a record as the delete of its key: true, t, yes, y or 1. Other records have false, f, no, n, 0 or nothing there. With --fields=*, it deletes the entity.")
     private @Nullable String delete;
 
     @Mixin

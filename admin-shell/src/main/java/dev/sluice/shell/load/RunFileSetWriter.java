@@ -120,7 +120,8 @@ record RunFileSetWriter(
                             location(),
                             options(partitions, info.savedApp()),
                             info.valueVersion())
-                    .reshard(terminal.stop(), BuildArguments.show(terminal.display(), new SystemClock().nowMs()));
+                    .reshard(
+                            terminal.stop(), BuildArguments.show(terminal.display(), "row", new SystemClock().nowMs()));
         }
         return prepared(identity, lifetime, partitions, result.rows(), result.bytes());
     }

@@ -15,6 +15,7 @@ import java.io.InputStream;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -67,10 +68,32 @@ class FilesetCommandTest {
     }
 
     @Test
+    void theAdviceForEscapedKeysWorksInAShellAndASkipCountsRecords() throws Exception {
+        String table = input("t.csv", "id,user's $area,a,b\n1,e:u,x,y\n2,us,x,y\n1,e:u,z,z\n");
+        assertThat(build(table, "--hash-key=id,user's $area", "--fields=*"))
+                .as(err.toString())
+                .isZero();
+        assertThat(out.toString()).contains("4 rows in ", "1 record skipped", "such as '1:e%3Au'");
+
+        String advice = err.toString().replaceFirst("(?s).*replace --hash-key with ([^\n]*).*", "$1");
+        assertThat(advice).startsWith("--key '{id}:{");
+        Process shell = new ProcessBuilder("sh", "-c", "printf '%s=%s' " + advice).start();
+        String option = new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        err.getBuffer().setLength(0);
+        root = directory.resolve("verbatim").toString();
+
+        assertThat(build(table, option, "--fields=*")).as(err.toString()).isZero();
+        assertThat(out.toString()).contains("such as '1:e:u'");
+        assertThat(err.toString()).doesNotContain("%3A");
+    }
+
+    @Test
     void aSetIsBuiltDescribedAndVerified() throws Exception {
         String rows = input("rows.csv", "hash_key,sort_key,value\na,1,x\nb,2,y\na,1,z\n");
         assertThat(build(rows)).as(err.toString()).isZero();
-        assertThat(out.toString()).contains("2 rows in ").contains("1 row skipped because a later row");
+        assertThat(out.toString())
+                .contains("2 rows in ")
+                .contains("1 record skipped because a later record has the same key, such as 'a' with sort key '1'");
         assertThat(run("verify", "--root=" + root, "--app=temp")).isZero();
         assertThat(out.toString()).contains("4 partitions, 2 rows, ").contains("all right");
         assertThat(run("describe", "--root=" + root, "--app=temp")).isZero();
@@ -135,7 +158,7 @@ class FilesetCommandTest {
         assertThat(err.toString()).contains("--max-errors=0").contains("line 3: 1 column, expected 2");
         assertThat(Path.of(root, "onebox")).doesNotExist();
         assertThat(build(rows, "--max-errors=1")).isZero();
-        assertThat(out.toString()).contains("1 bad row skipped:").contains("line 3");
+        assertThat(out.toString()).contains("1 bad record skipped:").contains("line 3");
     }
 
     @Test
@@ -143,9 +166,9 @@ class FilesetCommandTest {
         String rows = input("rows.csv", "hash_key,value,ttl\na,1,\nb,\"2\"\nc,3,soon\nd,4,-1\n");
         Path aside = directory.resolve("bad.jsonl");
         assertThat(build(rows, "--bad-rows=" + aside)).as(err.toString()).isZero();
-        assertThat(out.toString()).contains("1 row in ").contains("3 bad rows skipped and written to " + aside);
+        assertThat(out.toString()).contains("1 row in ").contains("3 bad records skipped and written to " + aside);
         assertThat(Files.readString(aside)).isEqualTo("""
-                {"line":3,"reason":"2 columns, expected 3 as in the first row (in FILE)","row":"b,\\"2\\""}
+                {"line":3,"reason":"2 columns, expected 3 as in the first record (in FILE)","row":"b,\\"2\\""}
                 {"line":4,"reason":"ttl is 'soon', expected an integer number of seconds, such as 86400 (in FILE)","row":"c,3,soon"}
                 {"line":5,"reason":"ttl is -1, expected 0 to 2147483647 seconds (in FILE)","row":"d,4,-1"}
                 """.replace("FILE", rows));
@@ -229,7 +252,9 @@ class FilesetCommandTest {
         assertThat(build(input("rows.csv", "hash_key,value\na,1\n"))).isZero();
         String empty = input("empty.csv", "");
         assertThat(build(empty)).isEqualTo(1);
-        assertThat(err.toString()).contains("empty.csv: has no readable rows").contains("--allow-empty");
+        assertThat(err.toString())
+                .contains("empty.csv: has no readable records")
+                .contains("--allow-empty");
         assertThat(run("describe", root + "/onebox/temp")).isZero();
         assertThat(out.toString()).contains("rows             : 1");
         assertThat(build(empty, "--allow-empty")).as(err.toString()).isZero();
@@ -247,7 +272,7 @@ class FilesetCommandTest {
         String rows = input("bad.csv", "hash_key,value\na,1,2\nb,1,2\n");
         assertThat(build(rows, "--max-errors=5")).isEqualTo(1);
         assertThat(err.toString())
-                .contains("bad.csv: has no readable rows, only bad rows, starting with line 2: 3 columns")
+                .contains("bad.csv: has no readable records, only bad records, starting with line 2: 3 columns")
                 .doesNotContain("--allow-empty");
     }
 
@@ -278,7 +303,7 @@ class FilesetCommandTest {
         Path empty = directory.resolve("rows.csv.bz2");
         Files.write(empty, HexFormat.of().parseHex("425a683917724538509000000000"));
         assertThat(build(empty.toString())).isEqualTo(1);
-        assertThat(err.toString()).contains("rows.csv.bz2: has no readable rows");
+        assertThat(err.toString()).contains("rows.csv.bz2: has no readable records");
     }
 
     @Test
@@ -686,19 +711,20 @@ class FilesetCommandTest {
 
     @Test
     void aProgressLineHasRateAndEstimate() {
-        BuildProgressFormatter text = new BuildProgressFormatter();
+        BuildProgressFormatter text = new BuildProgressFormatter("record");
         BuildProgress reading = new BuildProgress(BuildProgress.Phase.READING, 500_000, 50, 100, 0, 0);
         assertThat(text.line(reading, 10_000))
                 .isEqualTo(
-                        "reading [######------------------]  25%  500,000 rows  50,000 rows/s  0 B written  ETA 0:30");
+                        "reading [######------------------]  25%  500,000 records  50,000 records/s  0 B written  ETA 0:30");
         BuildProgress writing = new BuildProgress(BuildProgress.Phase.WRITING, 1_000_000, 100, 100, 0, 0);
-        assertThat(text.line(writing, 20_000)).contains("0 rows  0 rows/s");
+        assertThat(text.line(writing, 20_000)).contains("0 records  0 records/s");
         BuildProgress atOnce = new BuildProgress(BuildProgress.Phase.WRITING, 1_000_000, 100, 100, 1_000_000, 1 << 20);
-        assertThat(new BuildProgressFormatter().line(atOnce, 20_000)).contains("1,000,000 rows  50,000 rows/s");
+        assertThat(new BuildProgressFormatter("record").line(atOnce, 20_000))
+                .contains("1,000,000 records  50,000 records/s");
         BuildProgress later = new BuildProgress(BuildProgress.Phase.WRITING, 1_000_000, 100, 100, 500_000, 1 << 20);
         assertThat(text.line(later, 30_000))
                 .isEqualTo(
-                        "writing [##################------]  75%  500,000 rows  50,000 rows/s  1.0 MiB written  ETA 0:10");
+                        "writing [##################------]  75%  500,000 records  50,000 records/s  1.0 MiB written  ETA 0:10");
     }
 
     @Test
@@ -760,7 +786,10 @@ class FilesetCommandTest {
                 .isEqualTo(1);
         assertThat(err.toString())
                 .contains(
-                        "has no value column", "the delete column is 'D'", "no column gone", "no row has a field gone");
+                        "has no value column",
+                        "the delete column is 'D'",
+                        "no column gone",
+                        "no record has a field gone");
     }
 
     /** The input is large enough for the fast path, and only its last row has a TTL. */

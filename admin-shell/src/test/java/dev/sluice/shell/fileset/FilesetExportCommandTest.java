@@ -167,7 +167,7 @@ final class FilesetExportCommandTest {
         assertThat(err.toString()).contains("no column hash_key");
         Files.writeString(input, "hash_key,value\na,1\nb\n");
         assertThat(run("build", input, "--preview")).isEqualTo(1);
-        assertThat(err.toString()).contains("bad row: line 3");
+        assertThat(err.toString()).contains("bad record: line 3");
         assertThat(run("build", input, "--preview", "--max-errors=1")).isZero();
 
         assertThat(run("build", input, "-a", "app", "-p", 1)).isEqualTo(2);

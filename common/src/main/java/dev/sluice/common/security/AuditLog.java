@@ -1,8 +1,8 @@
 package dev.sluice.common.security;
 
-import dev.sluice.common.Internal;
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import dev.sluice.common.ErrorCode;
+import dev.sluice.common.Internal;
 import dev.sluice.common.text.Secrets;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;

@@ -1,7 +1,7 @@
 package dev.sluice.common.security;
 
-import dev.sluice.common.Internal;
 import dev.sluice.common.HostPort;
+import dev.sluice.common.Internal;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import org.slf4j.Logger;

@@ -1,7 +1,7 @@
 package dev.sluice.common.security;
 
-import dev.sluice.common.Internal;
 import dev.sluice.common.HostPort;
+import dev.sluice.common.Internal;
 import dev.sluice.common.config.ConfigException;
 import dev.sluice.common.net.HostNames;
 import io.netty.buffer.ByteBufAllocator;

@@ -92,7 +92,7 @@ final class Demo {
                     CountFormat.of(built.files(), "file"),
                     built.bytes(),
                     buildSeconds,
-                    CountFormat.of(built.duplicates(), "row"));
+                    CountFormat.of(built.duplicates(), "record"));
 
             long loadStart = System.nanoTime();
             admin.startBulkLoad(LoadSource.merge(APP, "demo", OneboxLayout.PROVIDER, store.toString()));

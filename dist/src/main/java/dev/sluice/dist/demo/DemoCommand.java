@@ -51,7 +51,7 @@ public final class DemoCommand implements Callable<Integer> {
             names = "--value",
             defaultValue = "value",
             paramLabel = "COLUMN",
-            description = "Value column; * for the entire row (default: ${DEFAULT-VALUE}).")
+            description = "Value column; * for the entire record (default: ${DEFAULT-VALUE}).")
     private String value;
 
     @Option(

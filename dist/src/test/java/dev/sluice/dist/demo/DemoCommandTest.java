@@ -38,7 +38,7 @@ final class DemoCommandTest {
 
         assertThat(code).as(output.toString()).isZero();
         assertThat(output.toString())
-                .contains("3 rows in", "1 row with a duplicate key", "Every row is correct on every replica.");
+                .contains("3 rows in", "1 record with a duplicate key", "Every row is correct on every replica.");
     }
 
     @Test

@@ -50,7 +50,7 @@ class LoadCommandTest extends LoadCommandFixture {
     void badInputAndDryRunsCreateNothing() throws IOException {
         Path bad = Files.writeString(directory.resolve("bad.csv"), "hash_key,value\na,1\nb,2,3\n");
 
-        assertThat(load(bad.toString()).exits(1).err()).contains("bad rows");
+        assertThat(load(bad.toString()).exits(1).err()).contains("bad records");
         load(directory.resolve("missing.csv").toString()).exits(1);
         load(export("a", 1), "-p", "3").exits(2);
         load(export("a", 1), "--changes-only").exits(2);

@@ -1,23 +1,23 @@
 package dev.sluice.integration.released;
 
-import dev.sluice.common.Internal;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.stream.Collectors;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.client.AdminClient;
+import dev.sluice.common.Internal;
+import java.io.IOException;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Type;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -73,7 +73,8 @@ final class ApiListTest {
     @Test
     void exactlyTheUnlistedPublicTypesOfTheApiPackagesAreMarkedInternal() throws Exception {
         ApiList api = ApiList.read();
-        Set<String> packages = api.types().stream().map(name -> load(name).getPackageName()).collect(Collectors.toSet());
+        Set<String> packages =
+                api.types().stream().map(name -> load(name).getPackageName()).collect(Collectors.toSet());
         List<String> unmarked = new ArrayList<>();
         for (Path root : sourceRoots()) {
             for (String name : packages) {
@@ -81,7 +82,9 @@ final class ApiListTest {
                     String file = source.getFileName().toString();
                     if (file.matches("[A-Z]\\w*\\.java")) {
                         Class<?> type = load(name + "." + file.replace(".java", ""));
-                        boolean isMarked = root.equals(GENERATED) ? Files.readString(source).contains(GENERATED_MARK) : type.isAnnotationPresent(Internal.class);
+                        boolean isMarked = root.equals(GENERATED)
+                                ? Files.readString(source).contains(GENERATED_MARK)
+                                : type.isAnnotationPresent(Internal.class);
                         if (isVisible(type.getModifiers()) && !isMarked) {
                             unmarked.add(type.getName());
                         }
@@ -90,7 +93,9 @@ final class ApiListTest {
             }
         }
 
-        assertThat(unmarked).as("list each public type in docs/java-api.txt, or mark it as internal, but not both").containsExactlyInAnyOrderElementsOf(api.types());
+        assertThat(unmarked)
+                .as("list each public type in docs/java-api.txt, or mark it as internal, but not both")
+                .containsExactlyInAnyOrderElementsOf(api.types());
     }
 
     private static List<Path> sourceRoots() throws IOException {

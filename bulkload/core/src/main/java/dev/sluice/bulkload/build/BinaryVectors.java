@@ -1,7 +1,7 @@
 package dev.sluice.bulkload.build;
 
-import dev.sluice.common.Internal;
 import dev.sluice.bulkload.rows.ShortBytes;
+import dev.sluice.common.Internal;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;

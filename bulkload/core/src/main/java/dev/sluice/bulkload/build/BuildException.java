@@ -8,7 +8,7 @@ public final class BuildException extends Exception {
     private final List<BadRow> firstBadRows;
 
     public BuildException(long badRows, long badRowsMax, List<BadRow> firstBadRows) {
-        super(badRows + " bad rows, at most " + badRowsMax + " may be skipped: "
+        super(badRows + " bad records, at most " + badRowsMax + " may be skipped: "
                 + firstBadRows.stream().map(BadRow::toString).collect(Collectors.joining("; ")));
         this.firstBadRows = List.copyOf(firstBadRows);
     }

@@ -44,7 +44,7 @@ public record BuildOptions(
             throw new IllegalArgumentException("threads: " + threads + ", expected 1 to 64");
         }
         if (badRowsMax < 0) {
-            throw new IllegalArgumentException("bad rows: " + badRowsMax + ", expected 0 or more");
+            throw new IllegalArgumentException("bad records: " + badRowsMax + ", expected 0 or more");
         }
     }
 

@@ -1,7 +1,7 @@
 package dev.sluice.bulkload.build;
 
-import dev.sluice.common.Internal;
 import dev.sluice.bulkload.fileset.TableFacts;
+import dev.sluice.common.Internal;
 import dev.sluice.common.data.StoredKey;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;

@@ -1,7 +1,7 @@
 package dev.sluice.bulkload.build;
 
-import dev.sluice.common.Internal;
 import dev.sluice.bulkload.rows.ShortBytes;
+import dev.sluice.common.Internal;
 import java.util.stream.LongStream;
 
 /** Writes integers and decimals as ASCII, eight digits at a time and without allocating. */

@@ -1,7 +1,7 @@
 package dev.sluice.bulkload.build;
 
-import dev.sluice.common.Internal;
 import com.fasterxml.jackson.core.io.NumberOutput;
+import dev.sluice.common.Internal;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.nio.charset.StandardCharsets;

@@ -1,11 +1,12 @@
 package dev.sluice.bulkload.build;
 
-import dev.sluice.common.Internal;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.sluice.common.Internal;
 import java.io.Serializable;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -43,10 +44,17 @@ public final class KeyTemplate implements Serializable {
             }
         }
         if (columns.isEmpty()) {
-            throw invalid(text, "names no column, so all rows would have the same key");
+            throw invalid(text, "names no column, so all records would have the same key");
         }
         literals.add(literal.toString().getBytes(UTF_8));
         return new KeyTemplate(columns, literals);
+    }
+
+    /** The template that joins the columns with colons. Empty if a name has a brace, which a template cannot express. */
+    static Optional<String> joining(List<String> columns) {
+        return columns.stream().anyMatch(name -> name.contains("{") || name.contains("}"))
+                ? Optional.empty()
+                : Optional.of("{" + String.join("}:{", columns) + "}");
     }
 
     private static IllegalArgumentException invalid(String text, String problem) {

@@ -1,9 +1,9 @@
 package dev.sluice.bulkload.build;
 
-import dev.sluice.common.Internal;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.sluice.bulkload.rows.ShortBytes;
+import dev.sluice.common.Internal;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;

@@ -1,7 +1,7 @@
 package dev.sluice.bulkload.build;
 
-import dev.sluice.common.Internal;
 import dev.sluice.bulkload.rows.Tombstone;
+import dev.sluice.common.Internal;
 import dev.sluice.common.data.PartitionHash;
 import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.data.StoredValue;

@@ -1,7 +1,7 @@
 package dev.sluice.bulkload.build;
 
-import dev.sluice.common.Internal;
 import dev.sluice.bulkload.rows.ShortBytes;
+import dev.sluice.common.Internal;
 
 /**
  * A null or a value of up to seven bytes, held in a long. Most fields of a table are that short. The bytes of the long, lowest first, are

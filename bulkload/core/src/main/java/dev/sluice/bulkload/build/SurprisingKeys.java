@@ -1,11 +1,12 @@
 package dev.sluice.bulkload.build;
 
-import dev.sluice.common.Internal;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.sluice.common.Internal;
 import dev.sluice.common.text.ControlCharacters;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -52,8 +53,14 @@ public final class SurprisingKeys {
         withEscape = withEscape == null ? later.withEscape : withEscape;
     }
 
-    /** Returns the warnings. They depend on whether the hash key is joined from several columns. */
-    public List<String> warnings(boolean isJoined) {
+    /**
+     * Returns the warnings.
+     *
+     * @param keyColumns the columns of the hash key; empty if it is a template
+     * @param templateAdvice tells the user how to switch to the given key template
+     */
+    public List<String> warnings(List<String> keyColumns, UnaryOperator<String> templateAdvice) {
+        boolean isJoined = keyColumns.size() > 1;
         List<String> warnings = new ArrayList<>();
         String number = isJoined && asFloat == null ? withFloatPart : asFloat;
         if (number != null) {
@@ -62,9 +69,12 @@ public final class SurprisingKeys {
                             + " are stored as floating-point numbers, so a read of the integer finds nothing: cast the column to an integer in the export");
         }
         if (isJoined && withEscape != null) {
-            warnings.add(
-                    "joined keys such as " + withEscape
-                            + " have a colon escaped as %3A, or a percent sign as %25: read them in that form, or join the columns in the export, because a single column is stored verbatim");
+            warnings.add("joined keys such as " + withEscape
+                    + " have a colon escaped as %3A, or a percent sign as %25: read them in that form, or, to store them verbatim, "
+                    + KeyTemplate.joining(keyColumns)
+                            .map(templateAdvice)
+                            .map(ControlCharacters::escape)
+                            .orElse("join the columns in the export"));
         }
         return warnings;
     }

@@ -1,8 +1,8 @@
 package dev.sluice.bulkload.build;
 
-import dev.sluice.common.Internal;
 import dev.sluice.bulkload.fileset.TableFacts;
 import dev.sluice.bulkload.rows.FieldRun;
+import dev.sluice.common.Internal;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;

@@ -1,6 +1,5 @@
 package dev.sluice.bulkload.copy;
 
-import dev.sluice.common.Internal;
 import dev.sluice.bulkload.build.BuildOptions;
 import dev.sluice.bulkload.build.BuildProgress;
 import dev.sluice.bulkload.build.BuildProgress.Phase;
@@ -31,6 +30,7 @@ import dev.sluice.bulkload.write.FileSetBuilder;
 import dev.sluice.bulkload.write.FileSetUploader;
 import dev.sluice.bulkload.write.PartitionWriter;
 import dev.sluice.bulkload.write.StoredRowSorter;
+import dev.sluice.common.Internal;
 import dev.sluice.common.data.PartitionHash;
 import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.data.StoredValue;

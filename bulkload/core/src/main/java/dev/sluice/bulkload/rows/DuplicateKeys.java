@@ -9,37 +9,44 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Set;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
-/** Collects the first duplicate keys of a build that refuses them. Thread-safe. */
+/** Collects the first duplicate keys of a build, for its summary or its refusal. Thread-safe. */
 public final class DuplicateKeys {
     /** Collects nothing, and never fails. */
-    public static final DuplicateKeys ALLOWED = new DuplicateKeys("", 0);
-
-    /** Like {@link #ALLOWED}, for the records of a table: the last record wins, but an earlier delete of its entity still applies. */
-    public static final DuplicateKeys ALLOWED_ENTITIES = new DuplicateKeys("", 0);
+    public static final DuplicateKeys ALLOWED = new DuplicateKeys(null, false, 0);
 
     private static final int KEYS_SHOWN_MAX = 5;
     private static final int BYTES_SHOWN_MAX = 100;
     /** One key may occur a billion times. */
     private static final int ROWS_EXAMINED_MAX = 10_000;
 
-    private final String allowingOption;
+    /** Null if duplicates are allowed. */
+    private final @Nullable String allowingOption;
+
+    private final boolean keepsEarlierDeletes;
     private final Set<String> examples = new TreeSet<>();
     private volatile int rowsToExamine;
 
-    private DuplicateKeys(String allowingOption, int rowsToExamine) {
+    private DuplicateKeys(@Nullable String allowingOption, boolean keepsEarlierDeletes, int rowsToExamine) {
+        this.keepsEarlierDeletes = keepsEarlierDeletes;
         this.allowingOption = allowingOption;
         this.rowsToExamine = rowsToExamine;
     }
 
     /** Takes the option that the error offers as a remedy. */
     public static DuplicateKeys refused(String allowingOption) {
-        return new DuplicateKeys(allowingOption, ROWS_EXAMINED_MAX);
+        return new DuplicateKeys(allowingOption, false, ROWS_EXAMINED_MAX);
     }
 
-    /** See {@link #ALLOWED_ENTITIES}. */
+    /** Collects examples, and never fails. */
+    public static DuplicateKeys allowed(boolean keepsEarlierDeletes) {
+        return new DuplicateKeys(null, keepsEarlierDeletes, ROWS_EXAMINED_MAX);
+    }
+
+    /** True for the records of a table: the last record wins, but an earlier delete of its entity still applies. */
     public boolean keepsEarlierDeletes() {
-        return this == ALLOWED_ENTITIES;
+        return keepsEarlierDeletes;
     }
 
     /** Reports a stored key that has occurred before. */
@@ -58,10 +65,15 @@ public final class DuplicateKeys {
         }
     }
 
+    /** The first few keys as text for a message; empty if there is no duplicate. */
+    public synchronized String examples() {
+        return String.join(", ", examples);
+    }
+
     public synchronized void requireNone() throws IOException {
-        if (!examples.isEmpty()) {
-            throw new IOException("the input has duplicate keys, such as " + String.join(", ", examples)
-                    + ": remove the duplicate rows, choose a key that tells them apart, or keep one row of each key with "
+        if (allowingOption != null && !examples.isEmpty()) {
+            throw new IOException("the input has duplicate keys, such as " + examples()
+                    + ": remove the duplicate records, choose a key that tells them apart, or keep one record of each key with "
                     + allowingOption);
         }
     }

@@ -1,8 +1,8 @@
 package dev.sluice.bulkload.sst;
 
-import dev.sluice.common.Internal;
 import dev.sluice.bulkload.rows.FieldRun;
 import dev.sluice.bulkload.table.TableWriter;
+import dev.sluice.common.Internal;
 
 /** Gives the builder the fast path of {@link SstWriter}, which is not part of the public API. */
 @Internal

@@ -1,10 +1,10 @@
 package dev.sluice.bulkload.sst;
 
-import dev.sluice.common.Internal;
 import dev.sluice.bulkload.fileset.Layer;
 import dev.sluice.bulkload.rows.FieldRun;
 import dev.sluice.bulkload.rows.SliceCursor;
 import dev.sluice.bulkload.table.Codec;
+import dev.sluice.common.Internal;
 import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.data.StoredValue;
 import java.io.IOException;

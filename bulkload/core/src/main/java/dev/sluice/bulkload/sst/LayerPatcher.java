@@ -1,6 +1,5 @@
 package dev.sluice.bulkload.sst;
 
-import dev.sluice.common.Internal;
 import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.rows.SliceCursor;
 import dev.sluice.bulkload.table.PendingRows;
@@ -10,6 +9,7 @@ import dev.sluice.bulkload.table.TableRows;
 import dev.sluice.bulkload.table.UnsupportedTableLayoutException;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.common.Internal;
 import dev.sluice.common.file.ExtractedLibraries;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.NativePath;

@@ -1,8 +1,8 @@
 package dev.sluice.bulkload.sst;
 
-import dev.sluice.common.Internal;
 import dev.sluice.bulkload.table.Codec;
 import dev.sluice.bulkload.table.TableWriter;
+import dev.sluice.common.Internal;
 import java.io.IOException;
 import java.io.OutputStream;
 import org.jspecify.annotations.Nullable;

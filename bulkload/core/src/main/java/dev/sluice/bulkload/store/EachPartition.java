@@ -1,9 +1,9 @@
 package dev.sluice.bulkload.store;
 
-import dev.sluice.common.Internal;
 import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.work.ParallelFiles;
 import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.common.Internal;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package dev.sluice.bulkload.store;
 
-import dev.sluice.common.Internal;
 import dev.sluice.bulkload.fileset.FileSetLocation;
+import dev.sluice.common.Internal;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

@@ -1,8 +1,8 @@
 package dev.sluice.bulkload.store;
 
-import dev.sluice.common.Internal;
 import dev.sluice.bulkload.fileset.Remedy;
 import dev.sluice.bulkload.fileset.SourceException;
+import dev.sluice.common.Internal;
 import dev.sluice.common.rpc.StoreHints;
 import dev.sluice.common.time.Backoff;
 import java.util.OptionalLong;

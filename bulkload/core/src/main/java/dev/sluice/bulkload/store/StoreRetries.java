@@ -1,8 +1,8 @@
 package dev.sluice.bulkload.store;
 
-import dev.sluice.common.Internal;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.common.Internal;
 import java.util.function.LongSupplier;
 
 /** Applies the {@link StorePolicy} to the consecutive failures of one request or transfer. Not thread-safe. */

@@ -1,8 +1,8 @@
 package dev.sluice.bulkload.store;
 
-import dev.sluice.common.Internal;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.common.Internal;
 import dev.sluice.common.time.Clock;
 import dev.sluice.common.time.SystemClock;
 

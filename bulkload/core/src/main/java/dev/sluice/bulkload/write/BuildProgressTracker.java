@@ -1,9 +1,9 @@
 package dev.sluice.bulkload.write;
 
-import dev.sluice.common.Internal;
 import dev.sluice.bulkload.build.BuildProgress;
 import dev.sluice.bulkload.build.BuildProgress.Phase;
 import dev.sluice.bulkload.build.RowSource;
+import dev.sluice.common.Internal;
 import java.util.function.Consumer;
 
 /** Tracks a build's progress from several threads, and reports it to a listener one call at a time. */

@@ -72,7 +72,11 @@ public final class FileSetBuilder {
     private final RowRules rules;
     private final FileHandling handling;
 
-    private record RowRules(boolean deletesNulls, Optional<Boolean> refusesDuplicates, boolean hasEntityTombstones) {}
+    private record RowRules(
+            boolean deletesNulls,
+            Optional<Boolean> refusesDuplicates,
+            boolean hasEntityTombstones,
+            Consumer<String> onDuplicates) {}
 
     public FileSetBuilder(BlockStore store, FileSetLocation location, BuildOptions options) {
         this(
@@ -81,7 +85,7 @@ public final class FileSetBuilder {
                 options,
                 new PartitionGrowth(Long.MAX_VALUE, options.info().partitionCount()),
                 Optional.empty(),
-                new RowRules(true, Optional.empty(), true),
+                new RowRules(true, Optional.empty(), true, keys -> {}),
                 FileHandling.DEFAULTS);
     }
 
@@ -119,13 +123,13 @@ public final class FileSetBuilder {
                 options,
                 growth,
                 previous,
-                new RowRules(false, rules.refusesDuplicates, rules.hasEntityTombstones),
+                new RowRules(false, rules.refusesDuplicates, rules.hasEntityTombstones, rules.onDuplicates),
                 handling);
     }
 
     /** Returns a builder for a cluster below format version 10. It deletes an entity with one tombstone for each field name of the input. */
     public FileSetBuilder withoutEntityTombstones() {
-        RowRules older = new RowRules(rules.deletesNulls, rules.refusesDuplicates, false);
+        RowRules older = new RowRules(rules.deletesNulls, rules.refusesDuplicates, false, rules.onDuplicates);
         return new FileSetBuilder(store, location, options, growth, previous, older, handling);
     }
 
@@ -140,8 +144,15 @@ public final class FileSetBuilder {
                 options,
                 growth,
                 previous,
-                new RowRules(rules.deletesNulls, Optional.of(refuses), rules.hasEntityTombstones),
+                new RowRules(rules.deletesNulls, Optional.of(refuses), rules.hasEntityTombstones, rules.onDuplicates),
                 handling);
+    }
+
+    /** Returns a builder that calls the listener once if it has skipped duplicates, with a few of their keys as text for a message. */
+    public FileSetBuilder reportingDuplicates(Consumer<String> listener) {
+        RowRules reporting =
+                new RowRules(rules.deletesNulls, rules.refusesDuplicates, rules.hasEntityTombstones, listener);
+        return new FileSetBuilder(store, location, options, growth, previous, reporting, handling);
     }
 
     /**
@@ -257,7 +268,7 @@ public final class FileSetBuilder {
                     decompressedBytes,
                     rules.refusesDuplicates.orElse(!rows.isOrdered())
                             ? DuplicateKeys.refused("--duplicates=allow")
-                            : rows.fieldNames().isPresent() ? DuplicateKeys.ALLOWED_ENTITIES : DuplicateKeys.ALLOWED);
+                            : DuplicateKeys.allowed(rows.fieldNames().isPresent()));
             try (BuildSorter ignored = build.sorter) {
                 BuildResult result = build.run(rows);
                 isComplete = true;
@@ -384,6 +395,9 @@ public final class FileSetBuilder {
                     rows.isSchemaless());
             sorter.requireSameFiles();
             duplicateKeys.requireNone();
+            if (result.duplicates() > 0) {
+                rules.onDuplicates.accept(duplicateKeys.examples());
+            }
             set.commit(signedInfo(result.manifests()), result.manifests());
             meter.onPhase(Phase.DONE);
             return result;
@@ -473,11 +487,11 @@ public final class FileSetBuilder {
             if (bytes > plan.rowBytesMax()) {
                 throw new BadRowException(
                         line,
-                        "has " + bytes + " bytes, above the row size limit of " + plan.rowBytesMax()
+                        "has " + bytes + " bytes, above the record size limit of " + plan.rowBytesMax()
                                 + (plan.rowBytesMax() == MemoryPlan.ROW_BYTES_MAX
                                         ? ""
                                         : " for a memory budget of " + options.memoryBytesMax()
-                                                + " bytes; more memory allows larger rows"));
+                                                + " bytes; more memory allows larger records"));
             }
 
             hasRelativeTtl |= row.ttlSeconds() != 0;

@@ -1,6 +1,5 @@
 package dev.sluice.bulkload.write;
 
-import dev.sluice.common.Internal;
 import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.fileset.Manifest;
@@ -12,6 +11,7 @@ import dev.sluice.bulkload.store.BlockStoreException.Kind;
 import dev.sluice.bulkload.store.Patience;
 import dev.sluice.bulkload.work.Cleanup;
 import dev.sluice.bulkload.work.ParallelFiles;
+import dev.sluice.common.Internal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

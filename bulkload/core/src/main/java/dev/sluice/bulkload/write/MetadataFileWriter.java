@@ -1,12 +1,12 @@
 package dev.sluice.bulkload.write;
 
-import dev.sluice.common.Internal;
 import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.store.BlockStoreException;
 import dev.sluice.bulkload.store.BlockWriter;
 import dev.sluice.bulkload.store.Patience;
 import dev.sluice.bulkload.store.UnfinishedWrite;
 import dev.sluice.bulkload.verify.Md5;
+import dev.sluice.common.Internal;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;

@@ -1,6 +1,5 @@
 package dev.sluice.bulkload.write;
 
-import dev.sluice.common.Internal;
 import dev.sluice.bulkload.build.UnfitParentException;
 import dev.sluice.bulkload.fileset.Layer;
 import dev.sluice.bulkload.fileset.Manifest;
@@ -12,6 +11,7 @@ import dev.sluice.bulkload.transfer.PartitionCopies;
 import dev.sluice.bulkload.work.ParallelFiles;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.common.Internal;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,5 @@
 package dev.sluice.bulkload.write;
 
-import dev.sluice.common.Internal;
 import dev.sluice.bulkload.fileset.Manifest;
 import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.fileset.SstFileName;
@@ -12,6 +11,7 @@ import dev.sluice.bulkload.store.Patience;
 import dev.sluice.bulkload.verify.Md5;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.common.Internal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

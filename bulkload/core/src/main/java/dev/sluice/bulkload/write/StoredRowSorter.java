@@ -1,11 +1,11 @@
 package dev.sluice.bulkload.write;
 
-import dev.sluice.common.Internal;
 import dev.sluice.bulkload.build.BuildOptions;
 import dev.sluice.bulkload.rows.DuplicateKeys;
 import dev.sluice.bulkload.rows.MergeCursor;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.common.Internal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -375,7 +375,7 @@ class FileSetBuilderTest {
         };
         assertThatThrownBy(() -> build(bad, new StopSignal(), progress -> {}))
                 .isInstanceOf(BuildException.class)
-                .hasMessage("1 bad rows, at most 0 may be skipped: line 1: is bad");
+                .hasMessage("1 bad records, at most 0 may be skipped: line 1: is bad");
         assertThat(BuiltSets.read(root, LOCATION, NOW_MS)).isEqualTo(BuiltSets.model(good, PARTITIONS, NOW_MS));
         assertNothingTemporaryIsLeft();
     }
@@ -409,7 +409,8 @@ class FileSetBuilderTest {
                 .extracting(BadRow::toString)
                 .satisfiesExactly(
                         one -> assertThat(one).startsWith("line 2: hash key has 65535 bytes"),
-                        two -> assertThat(two).startsWith("line 3: has 5015 bytes, above the row size limit of 4096"),
+                        two -> assertThat(two)
+                                .startsWith("line 3: has 5015 bytes, above the record size limit of 4096"),
                         three -> assertThat(three).startsWith("line 4: ttl of 2147483647 seconds"));
     }
 

@@ -1,9 +1,9 @@
 package dev.sluice.bulkload.input;
 
-import dev.sluice.common.Internal;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.sluice.bulkload.input.remote.StoreFileSystem;
+import dev.sluice.common.Internal;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.file.Path;

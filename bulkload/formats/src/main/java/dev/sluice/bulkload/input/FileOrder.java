@@ -15,8 +15,8 @@ final class FileOrder {
         for (int i = 1; i < files.size(); i++) {
             if (hasLargerNumber(files.get(i - 1).toString(), files.get(i).toString())) {
                 return Optional.of(
-                        "the input has duplicate keys, and its files were read in text order, not in numeric order: a row of "
-                                + files.get(i) + " wins over a row of " + files.get(i - 1)
+                        "the input has duplicate keys, and its files were read in text order, not in numeric order: a record of "
+                                + files.get(i) + " wins over a record of " + files.get(i - 1)
                                 + ". For numeric order, pad the numbers with zeros, or list the files in that order");
             }
         }

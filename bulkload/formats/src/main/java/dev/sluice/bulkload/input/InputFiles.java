@@ -1,7 +1,5 @@
 package dev.sluice.bulkload.input;
 
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import dev.sluice.bulkload.build.BadRowException;
 import dev.sluice.bulkload.build.BlockReading;
 import dev.sluice.bulkload.build.BlockSource;
@@ -40,6 +38,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -161,7 +161,7 @@ final class InputFiles implements BlockSource {
         exports.requireComplete(files(), findings);
         if (inputs.isEmpty() && !files.isEmpty() && !(mayBeEmpty && Files.isDirectory(files.get(0)))) {
             throw new IOException(
-                    files.get(0) + ": describes an export, and holds no rows: pass the directory of the export");
+                    files.get(0) + ": describes an export, and holds no records: pass the directory of the export");
         }
         long total = 0;
         for (Input input : inputs) {
@@ -198,7 +198,7 @@ final class InputFiles implements BlockSource {
         snapshot.warnings().forEach(warning -> findings.warn(warning, name + ": " + warning));
         if (inputs.isEmpty() && !mayBeEmpty) {
             throw new IOException(name + ": " + snapshot.label()
-                    + " has no rows, or none in the selected partitions; use --allow-empty to accept empty input");
+                    + " has no records, or none in the selected partitions; use --allow-empty to accept empty input");
         }
     }
 
@@ -350,7 +350,8 @@ final class InputFiles implements BlockSource {
         List<String> warnings = new ArrayList<>(findings.warnings(expiry, nowWallMs));
         committed.describeSkipped().ifPresent(warnings::add);
         warnings.addAll(keys.warnings(
-                !columns().hasKeyTemplate() && columns().hashKeyParts().size() > 1));
+                columns().hasKeyTemplate() ? List.of() : columns().hashKeyParts(),
+                template -> "replace --hash-key with --key '" + template.replace("'", "'\\''") + "'"));
         return warnings;
     }
 
@@ -433,10 +434,10 @@ final class InputFiles implements BlockSource {
         if (rowsOfArgument == 0 && !mayBeEmpty) {
             findings.requireExpectedFields(expiry);
             throw new IOException((ended.given().equals(RowReaders.STANDARD_INPUT) ? ended.name() : ended.given())
-                    + ": has no readable rows"
+                    + ": has no readable records"
                     + (firstBadRowOfArgument == null
                             ? "; use --allow-empty to accept empty input"
-                            : ", only bad rows, starting with " + firstBadRowOfArgument));
+                            : ", only bad records, starting with " + firstBadRowOfArgument));
         }
         rowsOfArgument = 0;
         firstBadRowOfArgument = null;
@@ -454,7 +455,8 @@ final class InputFiles implements BlockSource {
         String problem = empty + ": has 0 bytes, not even the header of a compressed file";
         boolean isZstd = name.group("zstd") != null;
         if (!(isZstd && mayBeEmpty)) {
-            throw new IOException(problem + ", so its records may be lost: export or copy it again. If it is meant to have no records, delete it"
+            throw new IOException(problem
+                    + ", so its records may be lost: export or copy it again. If it is meant to have no records, delete it"
                     + (isZstd ? " or use --allow-empty" : ""));
         }
         findings.warn("empty", problem + ": its writer may have failed");

@@ -1,9 +1,9 @@
 package dev.sluice.bulkload.input;
 
-import dev.sluice.common.Internal;
 import dev.sluice.bulkload.build.ReadOptions;
 import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.bulkload.input.lake.LakeSnapshot;
+import dev.sluice.common.Internal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;

@@ -1,12 +1,12 @@
 package dev.sluice.bulkload.input;
 
-import dev.sluice.common.Internal;
 import dev.sluice.bulkload.build.BadRowException;
 import dev.sluice.bulkload.build.BinaryVectors;
 import dev.sluice.bulkload.build.BlockReading;
 import dev.sluice.bulkload.build.ShortValue;
 import dev.sluice.bulkload.input.column.Cell;
 import dev.sluice.bulkload.input.lake.SnapshotFiles;
+import dev.sluice.common.Internal;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -248,7 +248,7 @@ final class ParquetRows implements BlockSource {
         if (bytes == null) {
             throw new BadRowException(
                     line,
-                    "has no value: the column is null; use --value='*' to store whole rows, or --max-errors to skip such rows");
+                    "has no value: the column is null; use --value='*' to store whole records, or --max-errors to skip such records");
         }
         return expiryParser.row(
                 line, hash, sort, bytes, expiryText == null ? "" : new String(expiryText, UTF_8), indexes.isExpireAt());
@@ -337,7 +337,8 @@ final class ParquetRows implements BlockSource {
     /** Moves to the next row, and returns false at the end. */
     private boolean readValues() throws IOException, BadRowException {
         if (nextPart() instanceof ParquetBatches.Block) {
-            throw new IllegalStateException(file + ": row " + (line + 1) + " is in a block, which must be read first");
+            throw new IllegalStateException(
+                    file + ": record " + (line + 1) + " is in a block, which must be read first");
         }
         if (part instanceof ParquetBatches.SlowRow row) {
             part = null;
@@ -397,7 +398,7 @@ final class ParquetRows implements BlockSource {
             return;
         }
         String path = columns.names().get(index);
-        String error = "no row has " + path + ": check the spelling of the map key";
+        String error = "no record has " + path + ": check the spelling of the map key";
         if (present.get(selection)) {
             context.findings().onField(path);
         } else if (isInTable) {

@@ -122,12 +122,12 @@ public final class RowReaders {
                 FileOrder.warning(filesOf(rows)).ifPresent(warnings::add);
             } else {
                 warnings.add(
-                        "the rows of a lake table have no order, so any row of a duplicate key may have been kept");
+                        "the records of a lake table have no order, so any record of a duplicate key may have been kept");
             }
             Columns columns = ((InputFiles) rows).columns();
             if (columns.hasKeyTemplate() && columns.hashKeyParts().size() > 1) {
                 warnings.add(
-                        "--key does not escape values, so the skipped rows may be different records with the same key: --duplicates=refuse names such keys");
+                        "--key does not escape values, so records with different key columns may have been skipped as duplicates: --duplicates=refuse prevents that");
             }
         }
         return warnings;

@@ -56,7 +56,7 @@ final class TableDirectories {
         Path name = directory.getFileName();
         if (name != null && HIVE_TRANSACTION.matcher(name.toString()).matches()) {
             throw new IOException(directory + ": is part of a transactional Hive table, whose files include deleted and"
-                    + " uncommitted rows: export it with INSERT OVERWRITE DIRECTORY '<new directory>' STORED AS PARQUET"
+                    + " uncommitted records: export it with INSERT OVERWRITE DIRECTORY '<new directory>' STORED AS PARQUET"
                     + " SELECT * FROM <table>, and build from the new directory");
         }
     }
@@ -91,6 +91,6 @@ final class TableDirectories {
     }
 
     private static IOException refusal(String what, Table table) {
-        return new IOException(what + ", whose files include deleted and overwritten rows: " + table.remedy);
+        return new IOException(what + ", whose files include deleted and overwritten records: " + table.remedy);
     }
 }

@@ -41,7 +41,7 @@ class FileOrderTest {
         assertThat(RowReaders.warnings(rows, new BuildResult(1, 1, 0, List.of(), List.of()), 0))
                 .singleElement()
                 .asString()
-                .contains("a row of " + two + " wins over a row of " + ten);
+                .contains("a record of " + two + " wins over a record of " + ten);
         assertThat(RowReaders.warnings(rows, new BuildResult(2, 0, 0, List.of(), List.of()), 0))
                 .isEmpty();
     }

@@ -81,7 +81,7 @@ class InputCompressionTest {
         assertThat(warnings(Files.write(file, Arrays.copyOf(packed, packed.length + 30_000))))
                 .singleElement()
                 .asString()
-                .contains(name + end + ": ends with 3000", "has lost its last rows");
+                .contains(name + end + ": ends with 3000", "has lost its last records");
     }
 
     @ParameterizedTest

@@ -337,8 +337,8 @@ class InputFormsTest {
                 refused("a row above the header", "a.csv", ADA + HEADER + BOB, "line 3", "line 1"),
                 refused("a short row", "a.csv", CSV + "dora\n", "a.csv", "line 6", "1 column, expected 4"),
                 refused("a row without a key", "a.csv", CSV + ",,x,\n", "line 6", "no key"),
-                refused("an empty file", "a.csv", "", "a.csv: has no readable rows", "--allow-empty"),
-                refused("a header only", "a.csv", HEADER, "a.csv: has no readable rows", "--allow-empty"));
+                refused("an empty file", "a.csv", "", "a.csv: has no readable records", "--allow-empty"),
+                refused("a header only", "a.csv", HEADER, "a.csv: has no readable records", "--allow-empty"));
     }
 
     static Stream<Form> json() {

@@ -68,7 +68,7 @@ class InputLimitsTest {
                         before + "x".repeat(room + 1) + after + "\n"
                                 + (name.equals("a.csv") ? "a,1" : "{\"hash_key\":\"a\",\"value\":1}"))))
                 .satisfiesExactly(
-                        row -> assertThat(row).endsWith("has 8388609 bytes, above the row size limit of 8388608"),
+                        row -> assertThat(row).endsWith("has 8388609 bytes, above the record size limit of 8388608"),
                         row -> assertThat(row).isEqualTo("a||1|0"));
     }
 
@@ -83,7 +83,7 @@ class InputLimitsTest {
             rows.next();
 
             assertThatThrownBy(rows::next)
-                    .hasMessageStartingWith("line 3: is longer than the row size limit of 8388608 bytes");
+                    .hasMessageStartingWith("line 3: is longer than the record size limit of 8388608 bytes");
             assertThat(rows.bytesRead()).isLessThan(5L * ROW_BYTES / 2);
             assertThat(Objects.requireNonNull(rows.next()).hashKey())
                     .asString(UTF_8)
@@ -106,7 +106,7 @@ class InputLimitsTest {
                 .hasMessageContaining("line 1: has 250001 columns, above the limit of 250000");
         assertThat(read(write(directory, "a.jsonl", object + "}\n" + object + ",\"x\":0}\n")))
                 .containsExactly(
-                        "a||1|0", "line 2: exceeds a limit for JSON rows: an object has more than 250000 fields");
+                        "a||1|0", "line 2: exceeds a limit for JSON records: an object has more than 250000 fields");
     }
 
     @Test
@@ -131,7 +131,7 @@ class InputLimitsTest {
                         .matches(
                                 above == 0
                                         ? "a\\|\\|1\\|0"
-                                        : "line 1: exceeds a limit for JSON rows: .*\\((1000|50000)\\)");
+                                        : "line 1: exceeds a limit for JSON records: .*\\((1000|50000)\\)");
             }
         }
     }

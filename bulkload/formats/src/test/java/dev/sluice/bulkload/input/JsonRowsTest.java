@@ -82,10 +82,10 @@ class JsonRowsTest {
                 Columns.chosen(null, null, null, "day"),
                 Columns.DEFAULTS.withExpireAt("day"))) {
             assertThatThrownBy(() -> read(file, columns))
-                    .hasMessageContaining("no row has a field day: line 1 has [hash_key, value]");
+                    .hasMessageContaining("no record has a field day: line 1 has [hash_key, value]");
             assertThatThrownBy(() -> RowFormatTest.read(
                             RowReaders.open(RowFormat.JSON_LINES, file, new ReadOptions(columns, true))))
-                    .hasMessageContaining("no row has a field day");
+                    .hasMessageContaining("no record has a field day");
         }
 
         write(directory, "b.json", "{\"hash_key\":\"b\",\"value\":2,\"day\":3}");

@@ -179,11 +179,11 @@ class RowFormatTest {
         assertThat(csv("a,b,c,1\na,b,c\n\"x\"y,b,c,1\na,b,c,soon\n\n\"l\nl\",b,c,1\na,b,c,d,e\nz,,,\n"))
                 .containsExactly(
                         "a|b|c|1",
-                        "line 2: 3 columns, expected 4 as in the first row",
+                        "line 2: 3 columns, expected 4 as in the first record",
                         "line 3: text after a closing quote",
                         "line 4: ttl is 'soon', expected an integer number of seconds, such as 86400",
                         "l\nl|b|c|1",
-                        "line 8: 5 columns, expected 4 as in the first row",
+                        "line 8: 5 columns, expected 4 as in the first record",
                         "z|||0");
     }
 
@@ -199,8 +199,8 @@ class RowFormatTest {
         assertThat(csv("a,b,c,1\na,\"b,c,1\nd,e,f,2\ng,h,24\",3\ni,\"j,k,4\nl,24\" wide,m,5\nz,,,\n"))
                 .containsExactly(
                         "a|b|c|1",
-                        "line 2: 3 columns, expected 4 as in the first row; the row continues to line 4",
-                        "line 5: text after a closing quote; the row continues to line 6",
+                        "line 2: 3 columns, expected 4 as in the first record; the record continues to line 4",
+                        "line 5: text after a closing quote; the record continues to line 6",
                         "z|||0");
     }
 
@@ -236,7 +236,7 @@ class RowFormatTest {
                     .isInstanceOf(IOException.class)
                     .hasMessageContaining("input: line 2: ")
                     .hasMessageContaining("extends to line " + (rows + 3) + ",")
-                    .hasMessageContaining("--quotes if it is one row");
+                    .hasMessageContaining("--quotes if it is one record");
         }
     }
 
@@ -268,19 +268,19 @@ class RowFormatTest {
                 .containsExactly(
                         "a|b|c|1",
                         "line 2: has " + (inside.length() + 8)
-                                + " bytes, above the row size limit of 8388608; the row continues to line "
+                                + " bytes, above the record size limit of 8388608; the record continues to line "
                                 + (lines + 2),
                         "d|e|f|2");
         assertThatThrownBy(() -> csv("g,h,\"" + "x\ny,z,1\n".repeat(2 * lines) + "\",1\nd,e,f,2\n"))
                 .as("a first row that leaves open how many columns there are")
-                .hasMessageContaining("the first row exceeds the limit of 8388608 bytes");
+                .hasMessageContaining("the first record exceeds the limit of 8388608 bytes");
     }
 
     @Test
     void aLineThatIsTooLongIsLeftOut() throws Exception {
         String content = "a,b," + "x".repeat(RecordReader.RECORD_BYTES_MAX) + ",1\nd,e,f,2\n";
         assertThat(csv(content))
-                .containsExactly("line 1: has 8388614 bytes, above the row size limit of 8388608", "d|e|f|2");
+                .containsExactly("line 1: has 8388614 bytes, above the record size limit of 8388608", "d|e|f|2");
     }
 
     @Test

@@ -49,7 +49,7 @@ class TableAmbiguityChecksTest {
         assertThat(warningsOf("b\t\"x\nc\ty\nd\tz\"\n"))
                 .singleElement()
                 .asString()
-                .contains("lines 3 to 5 were stored as separate rows", "--quotes", "--no-quotes");
+                .contains("lines 3 to 5 were stored as separate records", "--quotes", "--no-quotes");
         assertThat(warningsOf("b\t\"x\nc\tsays \"y\"\n")).isEmpty();
         assertThat(warningsOf("b\tx\nc\t5\"\n")).isEmpty();
     }
@@ -77,7 +77,11 @@ class TableAmbiguityChecksTest {
                 csv("Hive's", "hash_key\u0001value\na\u00011\n", USUAL, "line 1: has 2", "--delimiter='\\x01'"),
                 csv("blanks", "hash_key value\na 1\n", USUAL, "line 1: has 2 columns", "--delimiter=' '"),
                 csv("no header", "a~1\nb~2\n", NO_HEADER, "line 1: has 2 columns", "--delimiter='~'"),
-                csv("quoted rows", "\"hash_key,\"\"value\"\"\"\n\"a,1\"\n", USUAL, "line 1: the entire row is quoted"),
+                csv(
+                        "quoted rows",
+                        "\"hash_key,\"\"value\"\"\"\n\"a,1\"\n",
+                        USUAL,
+                        "line 1: the entire record is quoted"),
                 csv("no columns", "a_1\nb_2\n", NO_HEADER, "line 1: the input has 1 column", "--hash-key=1"),
                 csv("another name", "key,a value\na,1\n", USUAL, "line 1: the input has no column hash_key"));
     }

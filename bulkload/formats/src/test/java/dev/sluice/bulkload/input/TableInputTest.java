@@ -109,7 +109,7 @@ class TableInputTest {
         Columns listed = fields("city,email").withDelete("gone");
         assertThat(read(listed)).doesNotContain("error");
         write("b.jsonl", "{'id':2,'city':'Oslo','mail':'x'}\n");
-        assertThat(read(listed)).contains("no row has a field email");
+        assertThat(read(listed)).contains("no record has a field email");
     }
 
     @ParameterizedTest

@@ -105,7 +105,7 @@ class WarehouseExportsTest {
         write(QUERY + ".csv", ROWS);
         Path metadata = write(QUERY + ".csv.metadata", "\n\1\0\2");
         assertThat(read(directory)).hasSize(1);
-        assertThatThrownBy(() -> read(metadata)).hasMessageContaining("holds no rows");
+        assertThatThrownBy(() -> read(metadata)).hasMessageContaining("holds no records");
 
         write("other.csv", ROWS);
         write("other.csv.metadata", "\n\1\0\2");

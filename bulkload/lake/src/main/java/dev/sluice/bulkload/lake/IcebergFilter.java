@@ -84,7 +84,7 @@ final class IcebergFilter {
         if (!sources.isEmpty()
                 && task.residual().op() != Expression.Operation.TRUE
                 && !new StrictMetricsEvaluator(schema, task.residual()).eval(task.file())) {
-            throw new IOException("--partition-filter may select only some rows of "
+            throw new IOException("--partition-filter may select only some records of "
                     + task.file().location()
                     + ", which was written under another partitioning: rewrite the table's data files, or "
                     + LakeFormats.SPARK_REMEDY);

@@ -100,7 +100,7 @@ final class MigrationCheck {
 
     private static IOException outdated(String pointer, String newer) {
         return new IOException("has Iceberg metadata (metadata/" + newer + ") that is newer than its " + pointer
-                + ", which may therefore lead to old rows: give the table's name with --catalog, or its current"
+                + ", which may therefore lead to old records: give the table's name with --catalog, or its current"
                 + " metadata file, as the input; if that metadata is not in use, move it away");
     }
 }

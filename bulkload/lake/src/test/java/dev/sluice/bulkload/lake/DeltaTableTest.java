@@ -154,7 +154,7 @@ final class DeltaTableTest {
                 add("b", ""));
 
         assertThat(countEntities("m.k")).isEqualTo(2);
-        assertThatThrownBy(() -> countEntities("m.x")).hasMessageContaining("no row has m.x");
+        assertThatThrownBy(() -> countEntities("m.x")).hasMessageContaining("no record has m.x");
         assertThat(Tables.values(Tables.open(table, CURRENT), "m.k")).containsExactly("bad 1", "5.0");
     }
 

@@ -91,7 +91,7 @@ final class ParquetFileReader implements ParquetInput {
             readRow();
             return true;
         } catch (IOException | OutOfMemoryError e) {
-            throw withExplanation(e, "row " + Math.max(1, rowsRead));
+            throw withExplanation(e, "record " + Math.max(1, rowsRead));
         }
     }
 
@@ -113,7 +113,7 @@ final class ParquetFileReader implements ParquetInput {
                 }
             }
         } catch (IOException | OutOfMemoryError e) {
-            throw withExplanation(e, "row " + Math.max(1, rowsRead));
+            throw withExplanation(e, "record " + Math.max(1, rowsRead));
         }
     }
 

@@ -28,7 +28,7 @@ final class TextBuffer {
     }
 
     static BadValueException tooLong() {
-        return new BadValueException("is longer than the limit of " + Value.BYTES_MAX + " bytes for a row");
+        return new BadValueException("is longer than the limit of " + Value.BYTES_MAX + " bytes for a record");
     }
 
     /** Returns whether the bytes are well-formed UTF-8. */

@@ -251,7 +251,7 @@ class ParquetTest {
                 .hasMessageContaining("rows.parquet: column Item is nested")
                 .hasMessageContaining("--hash-key=Item.pk");
         assertThatThrownBy(() -> read(file, new Columns("Item.pk", "m.w", "m", "")))
-                .hasMessageContaining("no row has m.w");
+                .hasMessageContaining("no record has m.w");
         assertThatThrownBy(() -> read(file, Columns.DEFAULTS))
                 .hasMessageContaining("rows.parquet: the input has no column hash_key")
                 .hasMessageContaining("[Item, m]")
@@ -354,7 +354,7 @@ class ParquetTest {
                 .page(1, CompressionCodec.ZSTD, 2_000_000_004, bomb.toByteArray()));
         try (RowSource rows = TestFile.open(file, Columns.DEFAULTS)) {
             assertThatThrownBy(rows::next)
-                    .hasMessage("line 1: column value is longer than the limit of 8388608 bytes for a row");
+                    .hasMessage("line 1: column value is longer than the limit of 8388608 bytes for a record");
             assertThatThrownBy(rows::next).hasMessageContaining("is corrupt: column value");
         }
     }
@@ -368,7 +368,9 @@ class ParquetTest {
                 .page(3, CompressionCodec.ZSTD, page.length, Zstd.compress(page)));
         assertThat(TestFile.read(file, Columns.DEFAULTS, bytes -> "" + bytes.length))
                 .containsExactly(
-                        "1|0|8388608|0", "column value is longer than the limit of 8388608 bytes for a row", "1|0|5|0");
+                        "1|0|8388608|0",
+                        "column value is longer than the limit of 8388608 bytes for a record",
+                        "1|0|5|0");
         try (RowSource rows = TestFile.open(file, Columns.DEFAULTS)) {
             rows.useTemporaryDirectory(file);
             assertThatThrownBy(rows::next).hasMessageContaining("cannot write a large page to a temporary file in");

@@ -7,7 +7,7 @@ import datetime, decimal, json, math, os, random, struct, sys, urllib.parse
 import pyarrow as pa
 import pyarrow.parquet as pq
 
-NO_VALUE = "has no value: the column is null; use --value='*' to store whole rows, or --max-errors to skip such rows"
+NO_VALUE = "has no value: the column is null; use --value='*' to store whole records, or --max-errors to skip such records"
 
 T = pa.types
 NAMES = ["file", "id", "ID", "Id", "a.b", "a", "b", 'q"x', "it's", "a, b", "list", "element", "array", "key_value", "ü😀", " ", "1", "\\", "\n"]

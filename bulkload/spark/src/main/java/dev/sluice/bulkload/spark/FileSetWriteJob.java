@@ -41,7 +41,7 @@ final class FileSetWriteJob {
             Map<Integer, WrittenPartition> written = write(set, conf, options, jobPrefix, nowWallMs, columns);
             commit.publish(written);
             LOG.info(
-                    "{}: wrote {} rows, {} files, {} bytes; skipped {} rows with duplicate keys",
+                    "{}: wrote {} rows, {} files, {} bytes; skipped {} records with duplicate keys{}",
                     set.location(),
                     written.values().stream().mapToLong(WrittenPartition::rows).sum(),
                     written.values().stream()
@@ -52,7 +52,13 @@ final class FileSetWriteJob {
                             .sum(),
                     written.values().stream()
                             .mapToLong(WrittenPartition::duplicates)
-                            .sum());
+                            .sum(),
+                    written.values().stream()
+                            .map(WrittenPartition::duplicateKeys)
+                            .filter(keys -> !keys.isEmpty())
+                            .findFirst()
+                            .map(keys -> ", such as " + keys)
+                            .orElse(""));
         }
     }
 

@@ -34,7 +34,7 @@ final class InputColumns {
     private final Dataset<Row> selected;
     private final RecordColumns records;
     private final List<String> fieldNames;
-    private final boolean hasJoinedKey;
+    private final List<String> keyColumns;
     private final List<String> warnings = new ArrayList<>();
 
     private record Types(Predicate<DataType> allows, String text) {
@@ -71,7 +71,8 @@ final class InputColumns {
                     "the column " + seconds.get().name()
                             + " makes its records expire: set the option ttl to '' if it is data, or to its name if it is the time to live");
         }
-        this.hasJoinedKey = template == null && keyParts.size() > 1;
+        this.keyColumns =
+                template == null ? keyParts.stream().map(StructField::name).toList() : List.of();
         List<StructField> used = new ArrayList<>(keyParts);
         flag.ifPresent(used::add);
         seconds.ifPresent(used::add);
@@ -86,7 +87,7 @@ final class InputColumns {
                 orElse(seconds, DataTypes.LongType, 0L),
                 orElse(flag, DataTypes.BooleanType, false)));
         for (StructField part : keyParts) {
-            boolean isVerbatim = template == null && !hasJoinedKey && ValueText.isBytes(part.dataType());
+            boolean isVerbatim = keyColumns.size() == 1 && ValueText.isBytes(part.dataType());
             columns.add(isVerbatim ? column(part).cast(DataTypes.BinaryType) : column(part));
         }
         if (hasFields) {
@@ -115,8 +116,9 @@ final class InputColumns {
                 : fieldNames;
     }
 
-    boolean hasJoinedKey() {
-        return hasJoinedKey;
+    /** The columns of the hash key; empty if it is a template. */
+    List<String> keyColumns() {
+        return keyColumns;
     }
 
     List<String> warnings() {

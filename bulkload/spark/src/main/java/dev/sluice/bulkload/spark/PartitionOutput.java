@@ -81,7 +81,7 @@ final class PartitionOutput implements AutoCloseable {
         this.writer = new SstWriter(n -> localDirectory.resolve(name(n).value()), options.sst());
         this.duplicateKeys = options.refusesDuplicates()
                 ? DuplicateKeys.refused("the option duplicates = 'allow'")
-                : DuplicateKeys.ALLOWED;
+                : DuplicateKeys.allowed(false);
     }
 
     /** Adds a row. Keys must be ascending; among rows with the same key a delete wins, or else the last one. */
@@ -120,7 +120,8 @@ final class PartitionOutput implements AutoCloseable {
                         .withTable(isTable ? Optional.of(table.facts()) : Optional.empty()),
                 rows,
                 duplicates,
-                digest.sum());
+                digest.sum(),
+                duplicateKeys.examples());
     }
 
     @Override

@@ -41,14 +41,14 @@ final class StoredRowEncoder implements FlatMapFunction<Iterator<InternalRow>, R
     private final RecordColumns records;
     private final int expiryNow;
     private final boolean hasEntities;
-    private final boolean hasJoinedKey;
+    private final String[] keyColumns;
     private final CollectionAccumulator<List<String>> keyWarnings;
 
     /** Takes one route per partition. TTLs start at {@code nowWallMs}, so that a retried task produces the same output. */
     StoredRowEncoder(
             int[] routes, long nowWallMs, InputColumns columns, CollectionAccumulator<List<String>> keyWarnings) {
         this.hasEntities = !columns.fieldNames().isEmpty();
-        this.hasJoinedKey = columns.hasJoinedKey();
+        this.keyColumns = columns.keyColumns().toArray(new String[0]);
         this.keyWarnings = keyWarnings;
         this.routes = routes;
         this.records = columns.records();
@@ -64,7 +64,9 @@ final class StoredRowEncoder implements FlatMapFunction<Iterator<InternalRow>, R
             public boolean hasNext() {
                 boolean hasNext = rows.hasNext();
                 if (!hasNext) {
-                    keyWarnings.add(keys.warnings(hasJoinedKey));
+                    keyWarnings.add(keys.warnings(
+                            List.of(keyColumns),
+                            template -> "replace the option hashKey with key = '" + template + "'"));
                 }
                 return hasNext;
             }
@@ -84,7 +86,7 @@ final class StoredRowEncoder implements FlatMapFunction<Iterator<InternalRow>, R
         long ttlSeconds = isDelete ? 0 : row.getLong(RecordColumns.TTL_AT);
         String fault = fault(hashKey, value, ttlSeconds);
         if (!fault.isEmpty() || hashKey == null || value == null) {
-            throw new IllegalArgumentException("row with hash key " + formatForMessage(hashKey) + ", sort key "
+            throw new IllegalArgumentException("record with hash key " + formatForMessage(hashKey) + ", sort key "
                     + formatForMessage(sortKey) + ": " + fault);
         }
         keys.addHashKey(hashKey, 0, hashKey.length);

@@ -108,7 +108,7 @@ class FailedJobTest {
         Dataset<Row> data = newer.data();
         Dataset<Row> tooLong = data.withColumn("id", org.apache.spark.sql.functions.expr("repeat(id, 20000)"));
         assertThatThrownBy(() -> save(tooLong))
-                .hasStackTraceContaining("row with hash key 'user-..-")
+                .hasStackTraceContaining("record with hash key 'user-..-")
                 .hasStackTraceContaining("bytes), sort key '")
                 .hasStackTraceContaining("bytes, above the limit of 65534");
 

@@ -95,7 +95,8 @@ class FileSetCommitTest {
                 .mapToObj(i -> new SstFile(new SstFileName(JOB + i), 1, ""))
                 .toList();
         try (FileSetCommit commit = new FileSetCommit(set(), JOB, OPTIONS, Optional.empty(), false, NOW_MS)) {
-            assertThatThrownBy(() -> commit.publish(Map.of(0, new WrittenPartition(0, new Manifest(files), 1, 0, 0))))
+            assertThatThrownBy(
+                            () -> commit.publish(Map.of(0, new WrittenPartition(0, new Manifest(files), 1, 0, 0, ""))))
                     .hasMessageContaining("increase option fileSize");
         }
         assertOlderSetIsAlone();
@@ -141,7 +142,7 @@ class FileSetCommitTest {
 
     private static WrittenPartition written(int partition, String file) {
         return new WrittenPartition(
-                partition, new Manifest(List.of(new SstFile(new SstFileName(file), 1, ""))), 1, 0, 0);
+                partition, new Manifest(List.of(new SstFile(new SstFileName(file), 1, ""))), 1, 0, 0, "");
     }
 
     private void put(String name) {

@@ -201,7 +201,7 @@ public record ColumnIndexes(
 
     private static String describe(List<String> names, int index) {
         if (index < 0) {
-            return index == NONE ? "none" : "the whole row";
+            return index == NONE ? "none" : "the whole record";
         }
         String number = "column " + (index + 1);
         return index < names.size() && !names.get(index).isEmpty() ? names.get(index) + " (" + number + ")" : number;

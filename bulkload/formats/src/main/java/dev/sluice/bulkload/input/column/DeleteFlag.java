@@ -25,7 +25,7 @@ public final class DeleteFlag {
                         line,
                         "the delete column is '" + ColumnName.formatForMessage(text)
                                 + "', expected true, t, yes, y or 1 for a delete, and false, f, no, n, 0 or nothing"
-                                + " for a row");
+                                + " for a record to store");
         };
     }
 

@@ -105,7 +105,7 @@ public final class DelimitedRows implements BlockSource {
             throw new BadRowException(
                     line(),
                     CountFormat.of(reader.fieldCount(), "column") + ", expected " + known.columnCount()
-                            + " as in the first row" + reader.extent() + adviceOnQuotes(reader, fields)
+                            + " as in the first record" + reader.extent() + adviceOnQuotes(reader, fields)
                             + adviceOnEscapes(reader, fields));
         }
         if (fields.isQuotingUnknown()) {
@@ -133,7 +133,7 @@ public final class DelimitedRows implements BlockSource {
                     .warn(
                             "cut",
                             in.name() + ": line " + line()
-                                    + " has no line end, but was stored. If the producer died, that row is truncated and later rows are missing: write the export to a file, and load it only if the producer succeeds");
+                                    + " has no line end, but was stored. If the producer died, that record is truncated and later records are missing: write the export to a file, and load it only if the producer succeeds");
         }
         ColumnIndexes columnIndexes = known.columnIndexes();
         byte[] hashKey = columnIndexes.isComposite()
@@ -213,7 +213,7 @@ public final class DelimitedRows implements BlockSource {
                     && in.slice(
                             new FastLineParser(known, firstColumnName, fields, reading, context), reading, slicesAhead);
         } catch (BadRowException e) {
-            LOG.debug("every row is bad, and will be reported", e);
+            LOG.debug("every record is bad, and will be reported", e);
             maySlice = false;
         }
     }
@@ -292,8 +292,8 @@ public final class DelimitedRows implements BlockSource {
             in.requireUndamaged();
             throw new IOException(in.name() + ": line " + reader.line() + ": a quoted field extends to line "
                     + reader.lastLine()
-                    + ", but these lines look like separate rows: fix the quotes on both lines, or use"
-                    + " --quotes if it is one row, or --no-quotes if quotes are data");
+                    + ", but these lines look like separate records: fix the quotes on both lines, or use"
+                    + " --quotes if it is one record, or --no-quotes if quotes are data");
         }
     }
 
@@ -321,8 +321,8 @@ public final class DelimitedRows implements BlockSource {
                         .warn(
                                 "quotes",
                                 in.name() + ": lines " + openQuoteLine + " to " + line()
-                                        + " were stored as separate rows, but their quotes look like one field that spans"
-                                        + " them: use --quotes if it is one row, or --no-quotes if quotes are data");
+                                        + " were stored as separate records, but their quotes look like one field that spans"
+                                        + " them: use --quotes if it is one record, or --no-quotes if quotes are data");
             }
             openQuoteLine = 0;
         }

@@ -206,7 +206,7 @@ final class FieldDecoder {
             throw new BadRowException(
                     reader.line(),
                     "the directory column " + ColumnName.formatForMessage(column.name())
-                            + " contains the delimiter or a line break, so the whole row needs quoting: use --quotes");
+                            + " contains the delimiter or a line break, so the whole record needs quoting: use --quotes");
         }
         return value;
     }

@@ -59,7 +59,7 @@ final class TableAmbiguityChecks {
                 && columnIndexes.hashKey() < names.size()
                 && !ColumnName.isSimilar(names.get(columnIndexes.hashKey()), keyName())) {
             throw new ColumnIndexes.UnclearHeaderException("'" + ColumnName.formatForMessage(names.get(0))
-                    + "' is the only field in its row and looks like a title: select the columns by name"
+                    + "' is the only field in its record and looks like a title: select the columns by name"
                     + " instead of by number, or remove the title");
         }
     }
@@ -91,8 +91,9 @@ final class TableAmbiguityChecks {
             if (Quotes.isQuoted(line)
                     && columns.length > 1
                     && Arrays.stream(columns).anyMatch(column -> ColumnName.isSimilar(column, keyName()))) {
-                throw new IOException(name + ": line " + row.line() + ": the entire row is quoted, so it forms a single"
-                        + " column: remove the outer quotes, and replace doubled quotes with single ones");
+                throw new IOException(
+                        name + ": line " + row.line() + ": the entire record is quoted, so it forms a single"
+                                + " column: remove the outer quotes, and replace doubled quotes with single ones");
             }
         }
     }

@@ -87,7 +87,7 @@ public final class TableSample {
             return "line 1: " + ZeroBytes.PROBLEM;
         }
         return first.map(row -> "line " + row.line() + ": ").orElse("")
-                + "the first row exceeds the limit of " + RecordReader.RECORD_BYTES_MAX
+                + "the first record exceeds the limit of " + RecordReader.RECORD_BYTES_MAX
                 + " bytes, or has an unclosed quote";
     }
 

@@ -195,7 +195,7 @@ public final class JsonRows implements BlockSource {
         description.put("hash key", columns.hashKey());
         if (columns.fields().isEmpty()) {
             description.put("sort key", describe(columns.sortKey(), columns.isSortKeyRequired()));
-            description.put("value", isWholeRow ? "the whole row" : columns.value());
+            description.put("value", isWholeRow ? "the whole record" : columns.value());
         } else {
             description.put("fields", columns.listedFields().isEmpty() ? "all others" : columns.fields());
         }
@@ -251,7 +251,7 @@ public final class JsonRows implements BlockSource {
         try {
             node = scanner.scan(raw);
         } catch (StreamConstraintsException e) {
-            throw new BadRowException(line(), "exceeds a limit for JSON rows: " + withoutAdvice(e));
+            throw new BadRowException(line(), "exceeds a limit for JSON records: " + withoutAdvice(e));
         } catch (JsonProcessingException e) {
             String problem = "is not JSON: " + withoutAdvice(e);
             if (!hasLines) {
@@ -384,7 +384,7 @@ public final class JsonRows implements BlockSource {
                     .expectField(
                             Columns.WHOLE_ROW,
                             in.name()
-                                    + ": --fields='*' selects nothing, because the rows have only the fields of the hash key, the expiry and the delete flag: list the fields by name");
+                                    + ": --fields='*' selects nothing, because the records have only the fields of the hash key, the expiry and the delete flag: list the fields by name");
         }
         for (String path : columns.hasKeyTemplate() ? columns.hashKeyParts() : List.of(columns.hashKey())) {
             expectField(path, true, ColumnIndexes.keyOption(columns), names);
@@ -405,7 +405,7 @@ public final class JsonRows implements BlockSource {
             context.findings()
                     .expectField(
                             path,
-                            in.name() + ": no row has a field " + path + ": line " + line() + " has "
+                            in.name() + ": no record has a field " + path + ": line " + line() + " has "
                                     + ColumnIndexes.formatForMessage(names) + ". To select another field, use "
                                     + ColumnIndexes.example(option, "<name or path>") + wrapperAdvice(names));
         }
@@ -414,7 +414,7 @@ public final class JsonRows implements BlockSource {
     /** Recognizes the documents in which DynamoDB's scan and pandas wrap their rows. */
     private static String wrapperAdvice(List<String> names) {
         if (names.containsAll(List.of("Items", "Count"))) {
-            return "; if the rows are in Items, extract them with jq -c '.Items[]'";
+            return "; if the records are in Items, extract them with jq -c '.Items[]'";
         }
         return names.contains("data") && (names.contains("columns") || names.contains("schema"))
                 ? "; in pandas, write the file with orient=\"records\""

@@ -294,7 +294,7 @@ public final class InputBytes implements AutoCloseable {
             findings.warn(
                     "padding",
                     name + ": ends with " + zeros
-                            + " zero bytes: unless they are padding, the file has lost its last rows");
+                            + " zero bytes: unless they are padding, the file has lost its last records");
         }
     }
 

@@ -157,7 +157,7 @@ public final class RecordReader implements AutoCloseable {
                 linesRead++;
             }
         } catch (BadRowException e) {
-            LOG.debug("skipped a row that was already reported", e);
+            LOG.debug("skipped a record that was already reported", e);
         } finally {
             isSkipping = false;
         }
@@ -169,7 +169,7 @@ public final class RecordReader implements AutoCloseable {
             suspended = part;
             throw new BadRowException(
                     line,
-                    "is longer than the row size limit of " + RECORD_BYTES_MAX + " bytes"
+                    "is longer than the record size limit of " + RECORD_BYTES_MAX + " bytes"
                             + (part == Part.QUOTED_FIELD ? ", or " + NOT_CLOSED + " on line " + quoteLine : ""));
         }
     }
@@ -260,7 +260,7 @@ public final class RecordReader implements AutoCloseable {
 
     /** A message suffix that names the record's last line; empty for a single-line record. */
     public String extent() {
-        return linesRead > line ? "; the row continues to line " + linesRead : "";
+        return linesRead > line ? "; the record continues to line " + linesRead : "";
     }
 
     /** Line on which the record ends. */
@@ -333,7 +333,7 @@ public final class RecordReader implements AutoCloseable {
                 if (bytesLeftOut > 0) {
                     throw new BadRowException(
                             line,
-                            "has " + (rawLength + bytesLeftOut) + " bytes, above the row size limit of "
+                            "has " + (rawLength + bytesLeftOut) + " bytes, above the record size limit of "
                                     + RECORD_BYTES_MAX + extent());
                 }
                 if (fieldsLeftOut > 0) {
@@ -552,7 +552,7 @@ public final class RecordReader implements AutoCloseable {
                 }
                 throw new IOException(in.name() + ": line " + quoteLine + ": " + NOT_CLOSED
                         + ": close it, use --no-quotes if quotes are data, or pass a regular file instead of a"
-                        + " stream, so that only this row is rejected");
+                        + " stream, so that only this record is rejected");
             }
             in.moveTo(recordOffset + end);
             linesRead = line - 1;
