@@ -89,6 +89,12 @@ final class ManualTest {
                 String[] parts = link.split("#", 2);
                 Path target = parts[0].isEmpty() ? page : page.resolveSibling(parts[0]);
                 assertThat(target).as("%s: %s", page, link).exists();
+                if (page.equals(MANUAL.resolve("architecture.md")) && link.endsWith(".java")) {
+                    String name = target.getFileName().toString().replace(".java", "");
+                    Pattern label = Pattern.compile("(?<=\\[`)\\w+(?=`]\\(" + Pattern.quote(link) + ")");
+                    assertThat(all(label, Files.readString(page))).as("the class names that link to %s", link).isSubsetOf(name);
+                    continue;
+                }
                 assertThat(PROJECT.relativize(target.normalize()).getName(0).toString())
                         .as("%s: %s must be in the packages too", page, link)
                         .isIn(PACKAGED);
