@@ -92,7 +92,9 @@ final class ManualTest {
                 if (page.equals(MANUAL.resolve("architecture.md")) && link.endsWith(".java")) {
                     String name = target.getFileName().toString().replace(".java", "");
                     Pattern label = Pattern.compile("(?<=\\[`)\\w+(?=`]\\(" + Pattern.quote(link) + ")");
-                    assertThat(all(label, Files.readString(page))).as("the class names that link to %s", link).isSubsetOf(name);
+                    assertThat(all(label, Files.readString(page)))
+                            .as("the class names that link to %s", link)
+                            .isSubsetOf(name);
                     continue;
                 }
                 assertThat(PROJECT.relativize(target.normalize()).getName(0).toString())
