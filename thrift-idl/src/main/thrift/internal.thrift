@@ -237,6 +237,14 @@ enum CheckpointPhase {
     FAILED = 3
 }
 
+// The changes that one generation of a partition has received. Only for reports; 0.7.0 and earlier do not send it.
+struct WriteTally {
+    1: i64 generation;
+    2: i64 writes;                   // client writes, as in WriteOutcome: applied on top of its export, or contained in it
+    3: bool isCountIncomplete;       // it may also have writes that were never counted
+    4: i64 mergedRows;
+}
+
 struct CheckpointReport {
     1: i64 epoch;                    // of the checkpoint
     2: required CheckpointPhase phase;
@@ -247,6 +255,7 @@ struct CheckpointReport {
     7: optional string message;      // with FAILED
     8: i32 attempt;                  // of the order
     9: optional i64 bytesTakenOver;  // reused from an older checkpoint within the store, before the first row is written
+    10: optional WriteTally tally;   // just before the snapshot; absent if the replica does not count its writes
 }
 
 enum ReplicaRole {
@@ -275,6 +284,7 @@ struct WriteOutcome {
     2: i64 dropped;                     // for a merge: the writes that it may have overwritten
     3: bool isCountIncomplete;          // it also dropped writes that were never counted
     4: i64 droppedMergedRows;
+    5: optional WriteTally replaced;    // of the generation that was served before the current one
 }
 
 struct ReplicaReport {

@@ -197,7 +197,12 @@ public record MetaWiring(
                 faults,
                 loadOptions);
         CheckpointDriver checkpoints = new CheckpointDriver(
-                owner, loop, world.stores(), storeThreads, new NodesFrom(nodes::get, epochs::get, world.rpc()));
+                owner,
+                loop,
+                world.stores(),
+                storeThreads,
+                new NodesFrom(nodes::get, epochs::get, world.rpc()),
+                loads.checkpointTallies());
         NodeRegistry registry =
                 new NodeRegistry(loop, owner, nodeOptions, loads::findDirective, checkpoints::findOrder, world.rpc());
         nodes.set(registry);

@@ -28,6 +28,7 @@ import dev.sluice.replica.atomic.Format10Expiry;
 import dev.sluice.replica.atomic.TableValueCodec;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineSnapshot;
+import dev.sluice.replica.history.EntityExpiry;
 import dev.sluice.replica.history.HistoryPolicy;
 import dev.sluice.replica.history.RollbackCheck;
 import dev.sluice.replica.history.ServingPeriods;
@@ -57,6 +58,9 @@ final class DecidedApp {
     final App app;
     final List<Engine> engines;
     LoadHistory history;
+
+    /** How many writes each client command made, by its time. */
+    final Map<Long, Integer> writesAt = new TreeMap<>();
 
     private final int format;
     private boolean hasEnv;
@@ -95,6 +99,7 @@ final class DecidedApp {
         app = before.app;
         engines = before.engines.stream().map(storage::next).toList();
         history = before.history;
+        writesAt.putAll(before.writesAt);
         format = before.format;
         hasEnv = before.hasEnv;
     }
@@ -123,7 +128,9 @@ final class DecidedApp {
                         DefaultTtlMode.NEW_KEYS),
                 bytes -> {});
         write.evaluateEarly(engine.reader(), nowMs);
-        engine.writer().apply(engine.status().appliedDecree() + 1, nowMs, write.accept());
+        List<RowChange> rows = write.accept();
+        writesAt.put(nowMs, EntityExpiry.clientWrites(rows).size());
+        engine.writer().apply(engine.status().appliedDecree() + 1, nowMs, rows);
         return Optional.ofNullable(write.results().get(0).getRefusal());
     }
 

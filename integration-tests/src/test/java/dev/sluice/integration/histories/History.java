@@ -8,6 +8,7 @@ import dev.sluice.integration.histories.RuleModel.Field;
 import dev.sluice.integration.histories.RuleModel.Generation;
 import dev.sluice.integration.histories.RuleModel.Kind;
 import dev.sluice.meta.admin.ReplacementLoss;
+import dev.sluice.meta.load.CheckpointLoss;
 import dev.sluice.meta.load.ExportComparison;
 import dev.sluice.meta.load.ServedData;
 import dev.sluice.meta.state.AppCheckpoints;
@@ -25,12 +26,14 @@ import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.data.EntityOperationType;
 import dev.sluice.wire.data.EntityRefusal;
 import dev.sluice.wire.internal.WriteOutcome;
+import dev.sluice.wire.internal.WriteTally;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -79,7 +82,14 @@ final class History {
      */
     private record Origin(long exportMs, long dataMs, long restoredWritesMs, long mergedMs) {}
 
-    private record Saved(int appId, Map<String, Field> fields, Origin origin, Checkpoint listed, boolean isGuarded) {}
+    private record Saved(
+            int appId,
+            Map<String, Field> fields,
+            Origin origin,
+            Checkpoint listed,
+            boolean isGuarded,
+            Set<RuleModel.Write> writes,
+            Optional<WriteTally> tally) {}
 
     History(int format, DecidedApp.Storage storage) {
         this.storage = storage;
@@ -369,7 +379,9 @@ final class History {
                 RuleModel.live(model.current().fields(), nowMs),
                 new Origin(origin().exportMs(), nowMs, servesWrites() ? nowMs : 0, 0),
                 listed,
-                isGuarded);
+                isGuarded,
+                Set.copyOf(model.current().writes()),
+                WriteLedger.currentTally(app.engines.get(0).status()));
     }
 
     private void restore(Saved from) {
@@ -381,10 +393,34 @@ final class History {
                 app.load(LoadMode.REPLACE, KeepFrom.DISCARD, 0, from.fields(), origin, storage)
                         .isEmpty(),
                 "refused");
+        checkLoss(from);
         model.replace(nowMs, from.fields(), NO_TIME);
         origins.put(nowMs, from.origin());
         otherAppsWritesEndMs = Math.max(otherAppsWritesEndMs, from.listed().atMs());
         lastChangeMs = nowMs;
+    }
+
+    /** A restore never understates the writes that it loses, and a number that it calls exact is exact. */
+    private void checkLoss(Saved from) {
+        if (!(app.engines.get(0).status().servingPeriods() instanceof WriteLedger ledger)) {
+            return;
+        }
+        long lost = model.current().writes().stream()
+                .filter(write -> !from.writes().contains(write))
+                .mapToLong(write -> Objects.requireNonNull(app.writesAt.get(write.atMs())))
+                .sum();
+        CheckpointLoss.Saved known = from.tally()
+                .filter(tally -> from.appId() == app.app.id())
+                .map(tally -> new CheckpointLoss.Saved(from.listed().epoch(), tally))
+                .orElse(null);
+        CheckpointLoss loss =
+                CheckpointLoss.of(app.history, nowMs, ledger.lastOutcome().getReplaced(), known);
+        boolean isTrue = switch (loss.precision()) {
+            case EXACT -> loss.writes() == lost;
+            case AT_MOST -> loss.writes() >= lost;
+            case UNKNOWN -> otherAppsWritesEndMs > 0 || replaced.isPresent();
+        };
+        require(isTrue, loss + ", but lost " + lost);
     }
 
     private void renameRestored(Saved from) {

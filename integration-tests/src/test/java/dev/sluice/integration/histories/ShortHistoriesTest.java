@@ -96,6 +96,23 @@ final class ShortHistoriesTest {
     }
 
     @Test
+    void everyShortHistoryAfterACheckpointReportsWhatARestoreLoses() {
+        List<Step> start = List.of(Step.HSET_OTHER_FIELD, Step.REPLACE_OLD, Step.HSET_LOADED_FIELD, Step.CHECKPOINT);
+        List<Step> alphabet = List.of(
+                Step.DEL,
+                Step.REPLACE,
+                Step.REPLACE_OLD,
+                Step.REPLACE_NEW,
+                Step.ROLLBACK_KEEPING,
+                Step.ROLLBACK_HIDING,
+                Step.RESTORE);
+
+        explore(play(FormatVersions.NEWEST, start), alphabet, Effort.count(5, 7));
+
+        assertThat(failures).isEmpty();
+    }
+
+    @Test
     void theCheckFindsTheFaultsOfFormat11() {
         for (Step load : List.of(Step.REPLACE_NEW, Step.REPLACE_NEW_WITHOUT_ENTITY, Step.MERGE)) {
             List<Step> fault = List.of(Step.REPLACE_OLD, Step.EXPIRE, load, Step.HSET_OTHER_FIELD, Step.REPLACE_OLD);

@@ -80,7 +80,8 @@ class WritesAndLoadsTest extends LoadCommandFixture {
         loadTable("merged").exits(0);
 
         assertThat(loadTable("monday", REPLACE, monday).exits(0).warnings())
-                .contains("kept 2 client writes, and dropped 4 merged rows");
+                .contains("kept 2 client writes (one per field written or deleted, plus one per entity delete or expiry"
+                        + " change), and dropped 4 merged rows");
 
         assertThat(List.of(day("1"), day("2"))).containsExactly("rewritten", "monday");
         assertThat(loadTable("bad", REPLACE, tuesday, "--if-newer").exits(4).err())
@@ -112,16 +113,53 @@ class WritesAndLoadsTest extends LoadCommandFixture {
     void discardingTheWritesOfACheckpointIsReported() throws IOException {
         loadTable("monday", REPLACE).exits(0);
         redis.call("HSET", "1", "day", "written");
-        shell(0, "checkpoint_app " + app + " --watch --to " + directory.resolve("backups"));
-        String checkpoint =
-                client.admin().checkpoints().query(app).orElseThrow().place();
-        assertThat(run(onebox, checkpoint, "--app=" + app, "--root=" + root(), REPLACE, "--discard-writes")
-                        .exits(0)
-                        .warnings())
-                .contains("discarded 1 client write, except for any that the checkpoint contains");
+        loadTable("merged").exits(0);
+        assertThat(restore(checkpoint(app))).doesNotContain("discarded", "merged");
+        assertThat(shell(0, "query_bulk_load_status -a " + app)).contains("no client writes that the checkpoint lacks");
 
         assertThat(loadTable("tuesday", REPLACE, "--discard-writes").exits(0).warnings())
                 .contains("discarded client writes");
+    }
+
+    @Test
+    void aLoadOfACheckpointCountsTheWritesSinceThenEvenIfAnExportHasThem() throws IOException {
+        loadTable("monday", REPLACE, now()).exits(0);
+        redis.call("HSET", "1", "day", "saved", "other", "saved");
+        String checkpoint = checkpoint(app);
+        redis.call("DEL", "1");
+        loadTable("tuesday", REPLACE, now()).exits(0);
+
+        assertThat(restore(checkpoint)).contains("the checkpoint contains: it undid 3 client writes (one per field");
+        assertThat(day("1")).isEqualTo("saved");
+
+        String rollBack = "rollback_bulk_load -w --hide-writes -a " + app;
+        shell(0, rollBack);
+        shell(0, rollBack);
+        assertThat(shell(0, "query_bulk_load_status -a " + app)).contains("generation lacks: at most 5 client writes");
+    }
+
+    @Test
+    void aLoadOfAnotherAppsCheckpointReportsOnlyWhatIsKnown() throws IOException {
+        loadTable("monday", REPLACE).exits(0);
+        redis.call("HSET", "1", "day", "written");
+        checkpoint(app);
+        shell(0, "restore_app " + app + "_other --watch --from " + directory.resolve("backups"));
+        String other = checkpoint(app + "_other");
+
+        assertThat(restore(other)).contains("it undid at most 1 client write");
+        assertThat(restore(other)).contains("it undid an unknown number of writes");
+    }
+
+    private String checkpoint(String name) {
+        shell(0, "checkpoint_app " + name + " --watch --to " + directory.resolve("backups"));
+        return client.admin().checkpoints().query(name).orElseThrow().place();
+    }
+
+    /** Returns the warnings. */
+    private String restore(String checkpoint) {
+        return run(onebox, checkpoint, "--app=" + app, "--root=" + root(), REPLACE, "--discard-writes")
+                .exits(0)
+                .warnings();
     }
 
     @Test

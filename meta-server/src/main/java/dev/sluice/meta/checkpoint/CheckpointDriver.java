@@ -16,6 +16,7 @@ import dev.sluice.meta.checkpoint.lifecycle.RunPhase;
 import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.leader.MetaLeader;
 import dev.sluice.meta.leader.StateListener;
+import dev.sluice.meta.load.CheckpointTallies;
 import dev.sluice.meta.load.ReplicaServerAccess;
 import dev.sluice.meta.load.StoreExecutors;
 import dev.sluice.meta.node.ReportListener;
@@ -51,6 +52,7 @@ public final class CheckpointDriver implements StateListener, ReportListener, Au
     private final BlockStores stores;
     private final CheckpointFiles files;
     private final ReplicaServerAccess nodes;
+    private final CheckpointTallies tallies;
     private final Map<Integer, Running> running = new HashMap<>();
     /** 0 while this server does not lead. */
     private long leadingTerm;
@@ -69,12 +71,14 @@ public final class CheckpointDriver implements StateListener, ReportListener, Au
             EventLoop loop,
             BlockStores stores,
             StoreExecutors storeThreads,
-            ReplicaServerAccess nodes) {
+            ReplicaServerAccess nodes,
+            CheckpointTallies tallies) {
         this.leader = leader;
         this.loop = loop;
         this.stores = stores;
         this.files = new CheckpointFiles(stores, storeThreads);
         this.nodes = nodes;
+        this.tallies = tallies;
     }
 
     private Optional<ActiveCheckpoint> find(int appId) {
@@ -243,6 +247,8 @@ public final class CheckpointDriver implements StateListener, ReportListener, Au
                     .map(index -> new Gpid(run.appId(), index))
                     .toList());
         } else if (effect instanceof RunEffect.Describe describe) {
+            tallies.onWritten(
+                    state, run.appId(), run.epoch(), known.checkpoint.writers().tallies());
             files.writeDescription(
                     state,
                     run,

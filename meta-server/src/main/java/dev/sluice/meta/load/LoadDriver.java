@@ -50,7 +50,8 @@ public final class LoadDriver implements StateListener, AutoCloseable {
     private final ManifestPinning pinning;
     private final LoadDecisions decisions;
     private final SizeRecheck sizeRecheck;
-    private final WriteReports writeReports = new WriteReports();
+    private final CheckpointTallies checkpointTallies = new CheckpointTallies();
+    private final WriteReports writeReports = new WriteReports(checkpointTallies);
     private final PublishTurnsDriver turns;
     private final HoldDriver holds;
     private final Map<Integer, LoadReports> reports = new HashMap<>();
@@ -283,5 +284,9 @@ public final class LoadDriver implements StateListener, AutoCloseable {
 
     WriteReports writeReports() {
         return writeReports;
+    }
+
+    public CheckpointTallies checkpointTallies() {
+        return checkpointTallies;
     }
 }

@@ -217,6 +217,7 @@ public final class LoadHandlers {
                     reply.setVerdict(verdict);
                 }
                 LoadOrigin origin = check.origin(state, caller.who(), found, nowMs);
+                driver.checkpointTallies().onLoadStarted(plan, found.checkpointEpoch());
                 List<MetaRecord> records = new ArrayList<>();
                 WriteRequirements.findEnvToSet(state, plan).ifPresent(records::add);
                 records.addAll(driver.faults()

@@ -12,6 +12,7 @@ import dev.sluice.wire.bulkload.LoadDetails;
 import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.internal.ReplicaReport;
 import dev.sluice.wire.internal.WriteOutcome;
+import dev.sluice.wire.internal.WriteTally;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -22,6 +23,11 @@ import java.util.stream.IntStream;
 /** What the primaries last reported about their client writes. The reports may lag. Thread-safe. */
 final class WriteReports {
     private final Map<Gpid, ReplicaReport> reports = new ConcurrentHashMap<>();
+    private final CheckpointTallies checkpoints;
+
+    WriteReports(CheckpointTallies checkpoints) {
+        this.checkpoints = checkpoints;
+    }
 
     void onPrimaryReport(MetaState state, Gpid gpid, ReplicaReport report) {
         if (reports.put(gpid, report) == null && gpid.partitionIndex() == 0) {
@@ -56,31 +62,80 @@ final class WriteReports {
         long dropped = outcomes.stream().mapToLong(WriteOutcome::getDropped).sum();
         long mergedRows =
                 outcomes.stream().mapToLong(WriteOutcome::getDroppedMergedRows).sum();
+        boolean keeps = plan.conditionsOrNone().keepFrom().keepsWrites();
+        if (!keeps
+                && plan.mode() == LoadMode.REPLACE.getValue()
+                && origin.filter(LoadOrigin::isOfCheckpoint).isPresent()) {
+            List<WriteTally> tallies = outcomes.stream()
+                    .map(WriteOutcome::getReplaced)
+                    .filter(Objects::nonNull)
+                    .toList();
+            WriteTally replaced = CheckpointTallies.sum(tallies, app.partitionCount());
+            addLoss(
+                    CheckpointLoss.of(history, plan.loadId(), replaced, checkpoints.findReadBy(plan)),
+                    mergedRows,
+                    details);
+            return;
+        }
         // Replicas treat restored client writes as loaded rows, and so do not count them.
         boolean isIncomplete = outcomes.stream().anyMatch(WriteOutcome::isIsCountIncomplete)
                 || history.servedRestoredWritesBefore(plan.loadId());
-        String writes = isIncomplete ? "client writes" : CountFormat.of(dropped, "client write");
-        boolean keeps = plan.conditionsOrNone().keepFrom().keepsWrites();
+        String writes = isIncomplete ? "client writes" : countWrites(dropped);
         boolean drops = !keeps && plan.mode() != LoadMode.BEHIND.getValue() && (dropped > 0 || isIncomplete);
         String text;
         if (plan.mode() == LoadMode.BEHIND.getValue()) {
             text = "kept all client writes";
         } else if (keeps) {
-            text = "kept " + CountFormat.of(kept, "client write");
+            text = "kept " + countWrites(kept);
         } else if (!drops) {
             text = "found no client writes to keep";
         } else if (plan.mode() == LoadMode.MERGE.getValue()) {
             text = "may have overwritten " + (isIncomplete ? "" : "any of ") + writes + ", because it has no --as-of";
-        } else if (origin.filter(LoadOrigin::isOfCheckpoint).isPresent()) {
-            text = "discarded " + writes + ", except for any that the checkpoint contains";
+        } else if (plan.isRollback() && isFromCheckpoint(history, plan.rollbackTo())) {
+            // The count includes the writes that the target has from its checkpoint.
+            boolean isBound = !isIncomplete && !isFromCheckpoint(history, history.generationBefore(plan.loadId()));
+            text = "discarded the client writes that the restored generation lacks"
+                    + (isBound ? ": at most " + writes : "");
         } else {
             text = "discarded " + writes;
         }
-        String merges = mergedRows == 0
-                ? ""
-                : ", and dropped " + CountFormat.of(mergedRows, "merged row")
-                        + ": repeat the merges that are still needed";
-        details.setWrites("the " + (plan.isRollback() ? "rollback " : "load ") + text + merges)
+        details.setWrites("the " + (plan.isRollback() ? "rollback " : "load ") + text + describeMerges("", mergedRows))
                 .setDropsRows(drops || mergedRows > 0);
+    }
+
+    private static boolean isFromCheckpoint(LoadHistory history, long generation) {
+        return history.find(generation)
+                .filter(load -> load.origin().isOfCheckpoint())
+                .isPresent();
+    }
+
+    private static void addLoss(CheckpointLoss loss, long droppedMergedRows, LoadDetails details) {
+        String lost = switch (loss.precision()) {
+            case EXACT -> "it undid " + countWrites(loss.writes());
+            case AT_MOST -> "it undid at most " + countWrites(loss.writes());
+            case UNKNOWN -> "it undid an unknown number of writes";
+        };
+        String text = loss.mayLoseWrites()
+                ? "discarded all client writes, except for any that the checkpoint contains: " + lost
+                : "found no client writes that the checkpoint lacks";
+        long mergedRows = loss.mergedRows().orElse(droppedMergedRows);
+        details.setWrites("the load " + text
+                        + describeMerges(loss.mergedRows().isPresent() ? "" : "at most ", mergedRows))
+                .setDropsRows(loss.mayLoseWrites() || mergedRows > 0);
+    }
+
+    /** Names the unit, because one command can make several writes: deleting an entity of two fields makes three. */
+    private static String countWrites(long writes) {
+        return CountFormat.of(writes, "client write")
+                + (writes > 1
+                        ? " (one per field written or deleted, plus one per entity delete or expiry change)"
+                        : "");
+    }
+
+    private static String describeMerges(String qualifier, long rows) {
+        return rows == 0
+                ? ""
+                : ", and dropped " + qualifier + CountFormat.of(rows, "merged row")
+                        + ": repeat the merges that are still needed";
     }
 }

@@ -119,12 +119,21 @@ public record LoadHistory(
 
     /** Like {@link #servesRestoredWrites}, for the generation that was current when the given load began. */
     public boolean servedRestoredWritesBefore(long loadId) {
-        long generation = loads.stream()
+        return dataTimes.exportsOf(generationBefore(loadId)).hasGuardedWrites();
+    }
+
+    /** False if loads with a higher id may have left the history. */
+    public boolean hasAllLoadsSince(long id) {
+        return loads.size() < LOADS_MAX || loads.get(LOADS_MAX - 1).loadId() <= id;
+    }
+
+    /** The generation that was current when the given load began; 0 if the history has no earlier switch. */
+    public long generationBefore(long loadId) {
+        return loads.stream()
                 .filter(load -> load.loadId() < loadId && load.hasSucceeded() && load.switchesGeneration())
                 .findFirst()
                 .map(load -> load.mode() == LoadMode.ROLLBACK.getValue() ? load.rollbackTo() : load.loadId())
                 .orElse(0L);
-        return dataTimes.exportsOf(generation).hasGuardedWrites();
     }
 
     /** An upper bound for the times of writes that were loaded from an app checkpoint or a replaced app; 0 if there is none. */

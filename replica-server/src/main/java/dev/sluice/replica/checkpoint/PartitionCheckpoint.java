@@ -8,8 +8,11 @@ import dev.sluice.replica.node.AgreedClock;
 import dev.sluice.wire.internal.CheckpointOrder;
 import dev.sluice.wire.internal.CheckpointPhase;
 import dev.sluice.wire.internal.CheckpointReport;
+import dev.sluice.wire.internal.WriteTally;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,11 +33,15 @@ public final class PartitionCheckpoint {
     private final NodeCheckpoints node;
     private final AgreedClock clock;
     private final LongSupplier rowChanges;
+    private final Supplier<Optional<WriteTally>> currentTally;
     private final Runnable onReportChanged;
     private @Nullable CheckpointOrder order;
     private @Nullable UploadAttempt attempt;
     /** The rows that the attempt reads. */
     private @Nullable RowsVersion written;
+
+    /** Taken before the attempt's snapshot, so that it counts no write that the checkpoint lacks. */
+    private Optional<WriteTally> tally = Optional.empty();
 
     private @Nullable CompletedUpload last;
     private @Nullable RowsVersion lastRows;
@@ -57,6 +64,7 @@ public final class PartitionCheckpoint {
             NodeCheckpoints node,
             AgreedClock clock,
             LongSupplier rowChanges,
+            Supplier<Optional<WriteTally>> currentTally,
             Runnable onReportChanged) {
         this.gpid = gpid;
         this.loop = loop;
@@ -64,6 +72,7 @@ public final class PartitionCheckpoint {
         this.node = node;
         this.clock = clock;
         this.rowChanges = rowChanges;
+        this.currentTally = currentTally;
         this.onReportChanged = onReportChanged;
     }
 
@@ -134,6 +143,7 @@ public final class PartitionCheckpoint {
         RowsVersion rows = new RowsVersion(engine, rowChanges.getAsLong());
         UploadAttempt next;
         try {
+            tally = currentTally.get();
             long rowsTotal = engine.estimatedRows();
             next = new UploadAttempt(
                     gpid,
@@ -163,8 +173,13 @@ public final class PartitionCheckpoint {
     /** Returns the progress; null if there is no order or the upload has not started. */
     public @Nullable CheckpointReport report() {
         UploadAttempt now = attempt;
+        if (now == null || order == null) {
+            return null;
+        }
         // A new leader restarts the attempt numbers, so report the running attempt under the number in its order.
-        return now == null || order == null ? null : now.report().setAttempt(order.getAttempt());
+        CheckpointReport report = now.report().setAttempt(order.getAttempt());
+        tally.ifPresent(report::setTally);
+        return report;
     }
 
     private void end() {

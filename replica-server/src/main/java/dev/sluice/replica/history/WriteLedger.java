@@ -4,10 +4,12 @@ import dev.sluice.bulkload.load.KeepWrites;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.internal.WriteOutcome;
+import dev.sluice.wire.internal.WriteTally;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongPredicate;
@@ -205,7 +207,28 @@ public final class WriteLedger implements ServingPeriods {
 
     /** What the last publish did to client writes. */
     public WriteOutcome lastOutcome() {
-        return lastPublish.toWire();
+        WriteOutcome outcome = lastPublish.toWire();
+        servedUntilMs.entrySet().stream()
+                .max(Map.Entry.comparingByValue())
+                .ifPresent(lastServed -> outcome.setReplaced(tallyOf(lastServed.getKey())));
+        return outcome;
+    }
+
+    /** The tally of the current generation. Empty until the engine stores a ledger, because it may not count its writes. */
+    public static Optional<WriteTally> currentTally(HistoryStatus engine) {
+        return engine.servingPeriods() instanceof WriteLedger stored
+                ? Optional.of(of(engine).tallyOf(stored.current()))
+                : Optional.empty();
+    }
+
+    private WriteTally tallyOf(long generation) {
+        Changes counted = sum(each -> each.countsFor(generation));
+        Changes unknown = sum(each -> each.mayCountFor(generation) && !each.countsFor(generation));
+        return new WriteTally(
+                generation,
+                counted.writes(),
+                counted.hasUncountedWrites() || unknown.hasWrites(),
+                sum(each -> each.generation() == generation).mergedRows());
     }
 
     private Changes sum(Predicate<Period> selects) {

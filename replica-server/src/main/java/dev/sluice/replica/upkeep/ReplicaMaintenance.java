@@ -6,6 +6,7 @@ import dev.sluice.replica.checkpoint.PartitionCheckpoint;
 import dev.sluice.replica.compaction.AutomaticCompaction;
 import dev.sluice.replica.compaction.CompactionSpace;
 import dev.sluice.replica.compaction.ManualCompaction;
+import dev.sluice.replica.history.WriteLedger;
 import dev.sluice.replica.node.AgreedClock;
 import dev.sluice.replica.replication.RecentMutations;
 import dev.sluice.replica.replication.RoleName;
@@ -74,6 +75,7 @@ public final class ReplicaMaintenance {
                 services.appCheckpoints(),
                 clock,
                 storage.applier()::rowChanges,
+                () -> WriteLedger.currentTally(slot.engine().status()),
                 onReportChanged);
         this.automaticCompaction = new AutomaticCompaction(gpid, loop, pool, services.compactions(), space);
     }

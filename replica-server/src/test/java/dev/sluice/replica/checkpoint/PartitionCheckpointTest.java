@@ -67,6 +67,7 @@ final class PartitionCheckpointTest {
                     new Sinks()),
             clock,
             engine.status()::appliedDecree,
+            Optional::empty,
             () -> {});
 
     @BeforeEach

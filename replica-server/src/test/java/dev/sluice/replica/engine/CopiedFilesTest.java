@@ -419,6 +419,7 @@ final class CopiedFilesTest {
                     node,
                     clock,
                     engine.status()::appliedDecree,
+                    Optional::empty,
                     () -> {});
             writer.onOrder(isFull ? order : order.setParentEpoch(epoch - 1).setAfterLoad(epoch == 1), decree);
             writer.onTick(engine.reader(), decree, decree);

@@ -5,6 +5,7 @@ import dev.sluice.common.time.RateMeter;
 import dev.sluice.meta.state.Configuration;
 import dev.sluice.wire.internal.CheckpointPhase;
 import dev.sluice.wire.internal.CheckpointReport;
+import dev.sluice.wire.internal.WriteTally;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -103,6 +104,13 @@ public final class Writers {
 
     public List<Partition> all() {
         return List.copyOf(Arrays.asList(partitions));
+    }
+
+    /** The tallies in the writers' last reports, for the partitions that have one. */
+    public List<WriteTally> tallies() {
+        return Arrays.stream(partitions)
+                .flatMap(partition -> Optional.ofNullable(partition.last).map(CheckpointReport::getTally).stream())
+                .toList();
     }
 
     /** Processes a member's report. Returns true if the partition was completed or its attempt failed. */

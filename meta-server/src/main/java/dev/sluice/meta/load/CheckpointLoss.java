@@ -1,0 +1,84 @@
+package dev.sluice.meta.load;
+
+import dev.sluice.meta.state.LoadHistory;
+import dev.sluice.meta.state.RecordedLoad;
+import dev.sluice.wire.internal.WriteTally;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What an app loses when a {@code replace} returns it to an app checkpoint: the changes that it had before the load,
+ * minus those that it had at the checkpoint. That includes writes that a later export has absorbed.
+ *
+ * @param mergedRows the merged rows that are lost; empty if it is unknown which of them the checkpoint contains
+ */
+public record CheckpointLoss(Precision precision, long writes, Optional<Long> mergedRows) {
+    private static final CheckpointLoss UNKNOWN = new CheckpointLoss(Precision.UNKNOWN, 0, Optional.empty());
+
+    /** How {@link #writes} relates to the number of lost writes. */
+    public enum Precision {
+        EXACT,
+        AT_MOST,
+        UNKNOWN
+    }
+
+    /** What the app had when it wrote the checkpoint with this epoch. */
+    public record Saved(long epoch, WriteTally tally) {}
+
+    /**
+     * Computes the loss of a successful load.
+     *
+     * @param replaced what the app had before the load; null if a primary of an earlier release does not report it
+     * @param saved null for a checkpoint of another app, or one whose tally this leader does not have
+     */
+    public static CheckpointLoss of(
+            LoadHistory history, long loadId, @Nullable WriteTally replaced, @Nullable Saved saved) {
+        if (replaced == null) {
+            return UNKNOWN;
+        }
+        if (saved != null && descendsFrom(saved, replaced.getGeneration(), history)) {
+            WriteTally contained = saved.tally();
+            boolean isSameGeneration = replaced.getGeneration() == contained.getGeneration();
+            long writes = replaced.getWrites() - contained.getWrites();
+            long mergedRows = replaced.getMergedRows() - (isSameGeneration ? contained.getMergedRows() : 0);
+            // A tally shrinks only if a partition has lost data.
+            return writes < 0 || mergedRows < 0
+                    ? UNKNOWN
+                    : new CheckpointLoss(Precision.EXACT, writes, Optional.of(mergedRows));
+        }
+        return replaced.isIsCountIncomplete() || mayHaveImportedWrites(history, loadId)
+                ? UNKNOWN
+                : new CheckpointLoss(Precision.AT_MOST, replaced.getWrites(), Optional.empty());
+    }
+
+    public boolean mayLoseWrites() {
+        return precision == Precision.UNKNOWN || writes > 0;
+    }
+
+    /**
+     * Subtracting tallies is right only if the generation has every write of the checkpoint. That holds for the
+     * checkpoint's own generation, and passes from there through each later {@code replace} with an as-of time.
+     */
+    private static boolean descendsFrom(Saved saved, long generation, LoadHistory history) {
+        if (generation == saved.tally().getGeneration()) {
+            return true;
+        }
+        // Epochs and load ids come from one clock.
+        return generation > saved.epoch()
+                && history.hasAllLoadsSince(saved.epoch())
+                && history.find(generation)
+                        .filter(load -> load.origin().hasAsOf())
+                        .isPresent()
+                && descendsFrom(saved, history.generationBefore(generation), history);
+    }
+
+    /** Writes that came with another checkpoint or app are loaded rows to the replicas, and so are in no tally. */
+    private static boolean mayHaveImportedWrites(LoadHistory history, long loadId) {
+        return history.succession() != null
+                || !history.hasAllLoadsSince(0)
+                || history.loads().stream()
+                        .filter(RecordedLoad::hasSucceeded)
+                        .anyMatch(
+                                load -> load.loadId() < loadId && load.origin().readsCheckpoint());
+    }
+}
