@@ -1,5 +1,6 @@
 package dev.sluice.common.rpc.server;
 
+import io.netty.channel.ChannelPromise;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.rpc.LimitExceededException;
 import dev.sluice.common.rpc.Responder;
@@ -160,12 +161,14 @@ final class Reply<R extends TBase<?, ?>> implements Responder<R> {
         long bytes = (long) out.capacity() + QUEUE_ENTRY_BYTES;
         replies.adjust(bytes - reserved);
         replies.onQueued();
-        channel.writeAndFlush(out).addListener(written -> {
+        // A listener that is added to a finished write would wake the network thread a second time.
+        ChannelPromise sent = channel.newPromise().addListener(written -> {
             if (!written.isSuccess() && channel.isActive()) {
                 channel.pipeline().fireExceptionCaught(written.cause());
             }
             replies.onSent(bytes);
         });
+        channel.writeAndFlush(out, sent);
         meter.answered(System.nanoTime() - startedNanos, failed);
     }
 
