@@ -332,7 +332,7 @@ public record MetaWiring(
                         loads.nodes(),
                         loads,
                         config.get(MetaOptions.DEFAULT_ROOT),
-                        new AppCreation(live, config, partitionAdmin)::defaultReplicaCount,
+                        new AppCreation(live, config, partitionAdmin, owner.clock())::defaultReplicaCount,
                         () -> config.get(AdminOptions.MAX_ALLOWED_REPLICA_COUNT),
                         live::aliveCount,
                         (partitions, replicas) -> CompletableFuture.supplyAsync(
@@ -355,7 +355,7 @@ public record MetaWiring(
                         owner,
                         loads.lookup(),
                         loadOptions,
-                        new AppCreation(() -> liveNodes(registry), config, partitionAdmin)::create,
+                        new AppCreation(() -> liveNodes(registry), config, partitionAdmin, owner.clock())::create,
                         loadHandlers::percents)
                 .register(gate, gate.delayedUntil(partitionAdmin::whenNodesRegistered));
         // Admit servers that have not joined a cluster yet. The stream's own hello message is checked instead.

@@ -66,7 +66,7 @@ public final class AdminHandlers {
     }
 
     private void registerApps(LeaderGate gate) {
-        AppCreation creation = new AppCreation(nodes, config, care);
+        AppCreation creation = new AppCreation(nodes, config, care, leader.clock());
         AppCommands apps = new AppCommands(config, leader.clock(), care);
         ReplicaCounts replicaCounts = new ReplicaCounts(nodes, config, care);
         AtomicIdempotence idempotence = new AtomicIdempotence(care);

@@ -4,6 +4,7 @@ import dev.sluice.common.ErrorCode;
 import dev.sluice.common.FormatFeature;
 import dev.sluice.common.config.Config;
 import dev.sluice.common.rpc.Wire;
+import dev.sluice.meta.leader.ClusterClock;
 import dev.sluice.meta.leader.Command;
 import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.state.App;
@@ -27,12 +28,14 @@ public final class AppCreation {
     private final LiveNodes nodes;
     private final Config config;
     private final PartitionAdmin care;
+    private final ClusterClock clock;
 
     /** Creates the command factory. {@code care} tells whether the cluster is frozen. */
-    public AppCreation(LiveNodes nodes, Config config, PartitionAdmin care) {
+    public AppCreation(LiveNodes nodes, Config config, PartitionAdmin care, ClusterClock clock) {
         this.nodes = nodes;
         this.config = config;
         this.care = care;
+        this.clock = clock;
     }
 
     public Command<CreateAppResponse> create(CreateAppRequest request) {
@@ -96,7 +99,8 @@ public final class AppCreation {
                         options.isIsStateful(),
                         options.isAtomicIdempotent(),
                         wallMs / 1000,
-                        FormatFeature.APP_REPLACEMENT.isIn(state.format()) ? wallMs : 0));
+                        // A replacement looks for writes since this time, so it must not be in the future.
+                        FormatFeature.APP_REPLACEMENT.isIn(state.format()) ? Math.min(wallMs, clock.medianMs()) : 0));
     }
 
     private Optional<String> findProblem(CreateAppOptions options) {

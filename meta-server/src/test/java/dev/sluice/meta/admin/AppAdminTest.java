@@ -31,6 +31,7 @@ import dev.sluice.wire.admin.SetMaxReplicaCountRequest;
 import dev.sluice.wire.admin.SetMaxReplicaCountResponse;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -93,6 +94,20 @@ class AppAdminTest {
         assertThat(reply.getErr().name()).isEqualTo("ERR_INVALID_PARAMETERS");
         assertThat(reply.getHintMessage()).contains(reason);
         assertThat(meta.leader.state().apps()).isEmpty();
+    }
+
+    /** {@code rename --replace} would overlook the writes before a creation time that is too late. */
+    @Test
+    void aLeaderWhoseClockIsAheadRecordsTheTrueCreationTime() {
+        AdminFixture ahead = AdminFixture.leading();
+        ahead.record(new FormatRaised(11));
+        long trueMs = ahead.time.wallMs();
+        AdminFixture.NODES.forEach(node -> ahead.leader.clock().onHeartbeat(node, OptionalLong.of(trueMs)));
+        ahead.time.stepWallClock(7_200_000);
+
+        int id = ahead.create("users");
+
+        assertThat(ahead.leader.state().requireApp(id).createdMs()).isEqualTo(trueMs);
     }
 
     @Test
