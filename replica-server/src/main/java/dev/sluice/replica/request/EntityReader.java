@@ -6,6 +6,7 @@ import dev.sluice.common.rpc.LimitExceededException;
 import dev.sluice.replica.engine.EngineSnapshot;
 import dev.sluice.replica.engine.EngineSnapshot.RangeCursor;
 import dev.sluice.replica.engine.EntityFilter;
+import dev.sluice.replica.engine.ReadableRows;
 import dev.sluice.wire.Blob;
 import dev.sluice.wire.data.EntityGroup;
 import dev.sluice.wire.data.EntityPart;
@@ -13,6 +14,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +29,7 @@ final class EntityReader implements AutoCloseable {
     /** A lookup costs about as much as stepping over this many rows. */
     private static final int SKIPS_PER_SORT_KEY = 4;
 
+    private static final int SORT_KEYS_FROM_MEMORY_MAX = 64;
     private static final int PREFETCH_KEYS_MAX = 1000;
     private static final int PREFETCH_SORT_KEY_BYTES_MAX = 128;
     private static final int PENDING_KEYS_MAX = 128;
@@ -59,9 +62,43 @@ final class EntityReader implements AutoCloseable {
 
     /** True if the part names a single row. Such a part needs no snapshot, and is cheaper to read than to hand to the pool. */
     static boolean isOneRow(EntityPart part) {
-        return part.getGroupsSize() == 1
-                && part.getGroups().get(0).getHashKeysSize() == 1
-                && part.getGroups().get(0).getSortKeysSize() == 1;
+        return isOneEntity(part) && part.getGroups().get(0).getSortKeysSize() == 1;
+    }
+
+    static boolean isOneEntity(EntityPart part) {
+        return part.getGroupsSize() == 1 && part.getGroups().get(0).getHashKeysSize() == 1;
+    }
+
+    /** The result of a part that satisfies {@link #isOneEntity}, or null if it needs the read pool. */
+    static @Nullable List<Blob> chunksFromMemory(
+            ReadableRows rows, EntityPart part, LiveRows live, ReplyMemoryReserver memory) {
+        byte[] hashKey = part.getGroups().get(0).getHashKeys().get(0).bytes();
+        List<Blob> sortKeys = part.getGroups().get(0).getSortKeys();
+        byte[] prefix = StoredKey.of(hashKey, EMPTY);
+        SortedMap<byte[], byte[]> entity =
+                sortKeys.size() > SORT_KEYS_FROM_MEMORY_MAX ? null : rows.getEntityFromMemory(prefix);
+        if (entity == null) {
+            return null;
+        }
+        if (entity.isEmpty()) {
+            rows.entityFilter().onMiss();
+        }
+        requireAscending(sortKeys);
+        PackedEntries.Writer out = new PackedEntries.Writer(memory::reserveRow);
+        for (Blob sortKey : sortKeys) {
+            byte[] stored = entity.get(StoredKey.of(hashKey, sortKey.bytes()));
+            addValue(out, live, stored, stored == null ? 0 : stored.length);
+        }
+        if (sortKeys.isEmpty()) {
+            entity.forEach((key, stored) -> {
+                if (live.of(stored) != null) {
+                    out.add(key, prefix.length, key.length);
+                    addValue(out, live, stored, stored.length);
+                }
+            });
+            out.addAbsent();
+        }
+        return out.finish();
     }
 
     /** The stored key of a part that satisfies {@link #isOneRow}. */

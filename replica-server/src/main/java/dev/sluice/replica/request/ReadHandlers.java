@@ -649,6 +649,9 @@ final class ReadHandlers {
                 return stored == ReadableRows.NOT_IN_MEMORY ? null : resultOfRow(replica, rules, stored, memory);
             }
             List<Blob> chunks = missing.answer(rows.entityFilter(), part, memory);
+            if (chunks == null && parts == 1 && EntityReader.isOneEntity(part)) {
+                chunks = EntityReader.chunksFromMemory(rows, part, live(replica, rules), memory);
+            }
             return chunks == null ? null : new EntityPartResult(Wire.error(ErrorCode.ERR_OK), chunks);
         }
 

@@ -15,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -66,6 +67,12 @@ public final class CorruptionReportingEngine implements EngineReader, EngineMain
     @Override
     public byte @Nullable [] getFromMemory(byte[] key) {
         return this.<byte @Nullable []>watch(() -> reader.getFromMemory(key));
+    }
+
+    /** Damage counts as a cache miss here. The read from disk reports it. */
+    @Override
+    public @Nullable SortedMap<byte[], byte[]> getEntityFromMemory(byte[] prefix) {
+        return reader.getEntityFromMemory(prefix);
     }
 
     @Override

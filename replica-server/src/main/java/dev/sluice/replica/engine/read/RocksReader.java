@@ -5,6 +5,7 @@ import dev.sluice.replica.engine.EngineReader;
 import dev.sluice.replica.engine.EngineSize;
 import dev.sluice.replica.engine.EngineSnapshot;
 import dev.sluice.replica.engine.EntityFilter;
+import dev.sluice.replica.engine.db.CachedEntities;
 import dev.sluice.replica.engine.db.Generation.Family;
 import dev.sluice.replica.engine.db.Generations;
 import dev.sluice.replica.engine.db.Guarded;
@@ -15,6 +16,7 @@ import dev.sluice.replica.history.HistoryCursor;
 import dev.sluice.replica.history.HistoryStore;
 import dev.sluice.replica.history.WriteHistory;
 import java.nio.file.Path;
+import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 
@@ -23,6 +25,7 @@ public final class RocksReader implements EngineReader {
     private final Guarded<Parts> parts;
     private final Path directory;
     private final Generations generations;
+    private final CachedEntities cachedEntities = new CachedEntities();
 
     /** The dependencies that are valid only while the engine is open. */
     public record Parts(RocksDatabase database, HistoryStore history) {}
@@ -54,6 +57,13 @@ public final class RocksReader implements EngineReader {
                             read.get().database().readFromMemory(),
                             read.get().generation().filter().ofCurrentRows(),
                             key);
+        }
+    }
+
+    @Override
+    public @Nullable SortedMap<byte[], byte[]> getEntityFromMemory(byte[] prefix) {
+        try (Pin<Family> read = generations.pinCurrent()) {
+            return cachedEntities.read(read.get(), prefix);
         }
     }
 
