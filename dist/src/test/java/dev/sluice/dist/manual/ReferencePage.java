@@ -8,10 +8,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 
 /** A generated Markdown page in {@code docs/reference}. */
 final class ReferencePage {
     private static final Path DIRECTORY = Path.of("..", "docs", "reference");
+    private static final int WIDTH = 120;
+    /** A line does not break within a code span or a link, nor before what would start a list or a heading. */
+    private static final Pattern WORD =
+            Pattern.compile("(?:\\\\.|`[^`]*`|\\[[^]]*]\\(|\\S| (?=(?:[-+>#]|\\d+[.)])(?: |$)))+");
 
     private final StringBuilder text = new StringBuilder();
     private final List<String> undescribed = new ArrayList<>();
@@ -75,12 +81,35 @@ final class ReferencePage {
                 .as("entries of %s without a description in the code", name)
                 .isEmpty();
         Path file = DIRECTORY.resolve(name);
+        String wrapped = wrapped();
         if (Boolean.getBoolean("sluice.config.update")) {
-            Files.writeString(file, text);
+            Files.writeString(file, wrapped);
         }
         assertThat(file)
                 .as("%s; regenerate it with -Dsluice.config.update=true", file)
                 .usingCharset(StandardCharsets.UTF_8)
-                .hasContent(text.toString());
+                .hasContent(wrapped);
+    }
+
+    private String wrapped() {
+        StringBuilder page = new StringBuilder();
+        boolean isCode = false;
+        for (String line : text.toString().lines().toList()) {
+            isCode ^= line.startsWith("```");
+            page.append(isCode || line.length() <= WIDTH ? line : wrapped(line)).append('\n');
+        }
+        return page.toString();
+    }
+
+    private static String wrapped(String line) {
+        String indent = line.startsWith("- ") ? "  " : "";
+        StringBuilder lines = new StringBuilder();
+        for (String word : WORD.matcher(line).results().map(MatchResult::group).toList()) {
+            if (!lines.isEmpty()) {
+                lines.append(lines.length() - lines.lastIndexOf("\n") + word.length() > WIDTH ? "\n" + indent : " ");
+            }
+            lines.append(word);
+        }
+        return lines.toString();
     }
 }

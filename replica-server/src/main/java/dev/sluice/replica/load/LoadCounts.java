@@ -55,10 +55,10 @@ final class LoadCounts {
                 bytesRelayed::sum);
         metrics.counter("bulk_load_successful_count", "Loads that a replica published.", succeeded::sum);
         metrics.counter("bulk_load_failed_count", "Loads that failed on a replica.", failed::sum);
-        // Always 0: a write may wait briefly for an ingest, but is never rejected because of a load.
         metrics.counter(
                 "bulk_load_ingestion_rejected_write_requests",
-                "Writes rejected because of a load: always 0. Exists for Pegasus' dashboards.",
+                "Writes rejected during an ingest, for Pegasus' dashboards. It stays 0, because writes wait for an ingest. It does"
+                        + " not count the Redis writes and entity deletes that fail during a replace that would discard them.",
                 () -> 0);
     }
 }

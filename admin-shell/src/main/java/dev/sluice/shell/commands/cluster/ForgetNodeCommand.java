@@ -14,7 +14,8 @@ import picocli.CommandLine.Parameters;
         description = {
             "Removes a permanently lost or decommissioned replica server from the cluster.",
             "Its replicas are reassigned immediately. Refused while the server is running or",
-            "is a member of a partition. If it restarts, it joins as a new server."
+            "is a member of a partition. A partition that waits for an election among several",
+            "members is no obstacle. If the server restarts, it joins as a new server."
         },
         footer = "Example: forget_node 10.0.0.4:34801")
 public final class ForgetNodeCommand extends SessionCommand {

@@ -1,12 +1,12 @@
 package dev.sluice.common.rpc.server;
 
-import io.netty.channel.ChannelPromise;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.rpc.LimitExceededException;
 import dev.sluice.common.rpc.Responder;
 import dev.sluice.common.rpc.codec.MessageCodec;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelPromise;
 import java.lang.ref.Cleaner;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.atomic.AtomicBoolean;
