@@ -1,5 +1,6 @@
 package dev.sluice.replica.upkeep;
 
+import dev.sluice.replica.engine.EngineCompaction;
 import static dev.sluice.replica.driver.OneNode.DISK1;
 import static dev.sluice.replica.driver.OneNode.SELF;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -212,6 +213,8 @@ class ExpiredRowCleanerTest {
                                     .mapToObj(i -> new RowChange(StoredKey.of(key("row" + i), key("")), value))
                                     .toList());
             engine.maintenance().flush();
+            // Closing the scan's snapshot would start this compaction, whose buffers are charged to the cache.
+            engine.compaction().compact(EngineCompaction.ANY_LEVEL, true);
             long before = factory.blockCacheBytesUsed();
 
             var found = ExpiredRowCleaner.find(
