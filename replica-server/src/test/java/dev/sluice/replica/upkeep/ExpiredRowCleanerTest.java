@@ -1,6 +1,5 @@
 package dev.sluice.replica.upkeep;
 
-import dev.sluice.replica.engine.EngineCompaction;
 import static dev.sluice.replica.driver.OneNode.DISK1;
 import static dev.sluice.replica.driver.OneNode.SELF;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -10,6 +9,7 @@ import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.replica.driver.OneNode;
 import dev.sluice.replica.engine.Engine;
+import dev.sluice.replica.engine.EngineCompaction;
 import dev.sluice.replica.engine.EngineOptions;
 import dev.sluice.replica.engine.EngineSnapshot;
 import dev.sluice.replica.engine.rocks.RocksEngineFactory;

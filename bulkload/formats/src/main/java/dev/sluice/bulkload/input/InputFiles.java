@@ -168,8 +168,8 @@ final class InputFiles implements BlockSource {
             for (Path piece : input.pieces()) {
                 long size = piece.equals(RowReaders.STANDARD_INPUT) ? 0 : Files.size(piece);
                 total += size;
-                if (size == 0) {
-                    refuseIfCompressed(piece);
+                if (size < InputCompression.MAGIC_BYTES_MAX) {
+                    requireCompressionHeader(piece, size);
                 }
             }
         }
@@ -444,20 +444,20 @@ final class InputFiles implements BlockSource {
     }
 
     /**
-     * Compressed data has a header even without records, so an empty file was truncated. Only some zstd libraries write nothing
+     * Compressed data has a header even without records, so a shorter file was truncated. Only some zstd libraries write nothing
      * for no data, which the user must confirm. A named pipe has no size either.
      */
-    private void refuseIfCompressed(Path empty) throws IOException {
-        Matcher name = COMPRESSED_NAME.matcher(empty.toString());
-        if (!name.find() || !Files.isRegularFile(empty)) {
+    private void requireCompressionHeader(Path file, long size) throws IOException {
+        Matcher name = COMPRESSED_NAME.matcher(file.toString());
+        if (!name.find() || !Files.isRegularFile(file) || !InputCompression.endsWithinMagic(Files.readAllBytes(file))) {
             return;
         }
-        String problem = empty + ": has 0 bytes, not even the header of a compressed file";
-        boolean isZstd = name.group("zstd") != null;
-        if (!(isZstd && mayBeEmpty)) {
+        String problem = file + ": has " + CountFormat.of(size, "byte") + ", not even the header of a compressed file";
+        boolean isEmptyZstd = size == 0 && name.group("zstd") != null;
+        if (!(isEmptyZstd && mayBeEmpty)) {
             throw new IOException(problem
                     + ", so its records may be lost: export or copy it again. If it is meant to have no records, delete it"
-                    + (isZstd ? " or use --allow-empty" : ""));
+                    + (isEmptyZstd ? " or use --allow-empty" : ""));
         }
         findings.warn("empty", problem + ": its writer may have failed");
     }

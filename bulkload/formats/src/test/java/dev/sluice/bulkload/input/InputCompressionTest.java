@@ -104,6 +104,19 @@ class InputCompressionTest {
         assertThatThrownBy(() -> warnings(empty)).hasMessageStartingWith(empty + ": has 0 bytes");
     }
 
+    @ParameterizedTest
+    @CsvSource({".gz", ".bz2", ".xz", ".zst"})
+    void aPartThatIsCutAtAnyByteIsRefused(String end) throws Exception {
+        Files.write(directory.resolve("part-0.csv"), TEXT);
+        byte[] whole = compress(TEXT, end);
+        for (int length = 1; length < whole.length; length++) {
+            Path cut = Files.write(directory.resolve("part-1.csv" + end), Arrays.copyOf(whole, length));
+            assertThatThrownBy(() -> warnings(directory), "cut at %d", length)
+                    .isInstanceOf(IOException.class)
+                    .hasMessageContaining(cut.toString());
+        }
+    }
+
     @Test
     void allowingEmptyInputAcceptsZeroBytesOnlyForZstd() throws Exception {
         ReadOptions options = new ReadOptions(Columns.DEFAULTS, true);

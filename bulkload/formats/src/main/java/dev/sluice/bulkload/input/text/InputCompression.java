@@ -7,6 +7,8 @@ import com.github.luben.zstd.ZstdInputStream;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Locale;
 import java.util.Optional;
 import org.apache.commons.compress.compressors.bzip2.BZip2CompressorInputStream;
@@ -36,6 +38,8 @@ public enum InputCompression {
 
     private static final int BZIP2_MAGIC_BYTES = 10;
 
+    public static final int MAGIC_BYTES_MAX = BZIP2_MAGIC_BYTES;
+
     private final String end;
     private final String magic;
 
@@ -64,6 +68,14 @@ public enum InputCompression {
             }
         }
         return first.startsWith(ZSTD_SKIPPABLE, 1) && first.charAt(0) >> 4 == 5 ? ZSTD : NONE;
+    }
+
+    /** Whether a whole file ends within the magic bytes of a compression, so that {@link #of} would take it for text. */
+    public static boolean endsWithinMagic(byte[] content) {
+        String text = new String(content, StandardCharsets.ISO_8859_1);
+        return text.startsWith(BZIP2.magic)
+                ? text.length() < BZIP2_MAGIC_BYTES
+                : Arrays.stream(values()).anyMatch(packing -> packing.magic.startsWith(text));
     }
 
     /** Explains a decompression failure if its cause is a memory limit, and not the data. */
