@@ -124,7 +124,7 @@ final class BaselineComparison {
             double before = cluster.servingCpuSeconds();
             long reads = (side == 0 ? own : other)
                     .during(selection, entities, () -> bench.stop().sleep(1_000))
-                    .getTotalCount();
+                    .count();
             micros.get(side).add((cluster.servingCpuSeconds() - before) * 1e6 / reads);
         }
         double ownMicros = Summary.of(micros.get(0)).median();

@@ -1,5 +1,7 @@
 package dev.sluice.benchmarks.large;
 
+import dev.sluice.benchmarks.measure.Output;
+import dev.sluice.benchmarks.measure.Samples;
 import dev.sluice.benchmarks.serving.Entities;
 import dev.sluice.benchmarks.serving.KvrocksStore;
 import dev.sluice.bulkload.work.StoppedException;
@@ -8,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicLong;
 import org.HdrHistogram.Histogram;
 import redis.clients.jedis.Jedis;
 
@@ -20,7 +23,7 @@ final class KvrocksComparison {
 
     private static final int WARM_UP_BATCHES = 3_000;
     private static final int TIMEOUT_MS = 60_000;
-    private static final int QUIET_MS = 8_000;
+    private static final int WARM_UP_MS = 8_000;
     private static final int LOADING_CACHE_MEBIBYTES = 1024;
     private static final List<Selection> SELECTIONS = List.of(Selection.TWO, Selection.ALL, Selection.MISSING);
 
@@ -69,30 +72,49 @@ final class KvrocksComparison {
             try (SingleReads gateway = new SingleReads(port, data);
                     SingleReads peer = new SingleReads(kvrocks.port(), data)) {
                 gateway.warmUp(bench);
-                double ours = p99During("gateway", gateway, () -> cluster.load(Workbench.setIn(root), Entities.APP));
+                LoadTimeline ours = readThrough(
+                        "Sluice's gateway", gateway, () -> cluster.load(Workbench.setIn(root), Entities.APP));
                 cluster.cpuWhenIdle();
-                double theirs = p99During("Kvrocks", peer, () -> kvrocks.pipe(commands));
-                bench.report(ours / theirs, "single reads during a load: gateway's p99 ÷ Kvrocks");
+                LoadTimeline theirs = readThrough("Kvrocks", peer, () -> kvrocks.pipe(commands));
+                bench.report(
+                        ours.during().p99Ms() / theirs.during().p99Ms(),
+                        "single reads during a load: gateway's p99 ÷ Kvrocks");
+                plot(List.of(ours, theirs));
             }
         }
     }
 
-    private double p99During(String store, SingleReads reads, SingleReads.Work load)
+    private LoadTimeline readThrough(String store, SingleReads reads, SingleReads.Work load)
             throws IOException, StoppedException {
-        // The first period warms up the client and the caches.
-        reads.during(Selection.ONE, data.count(), () -> bench.stop().sleep(QUIET_MS / 2));
-        Histogram quiet =
-                reads.during(Selection.ONE, data.count(), () -> bench.stop().sleep(QUIET_MS));
-        long start = System.nanoTime();
-        double loadingMs = reads.during(Selection.ONE, data.count(), load).getValueAtPercentile(99) / 1e6;
+        AtomicLong start = new AtomicLong();
+        AtomicLong end = new AtomicLong();
+        Samples samples = reads.during(Selection.ONE, data.count(), () -> {
+            bench.stop().sleep(WARM_UP_MS + LoadTimeline.MARGIN_MS);
+            start.set(System.nanoTime());
+            load.run();
+            end.set(System.nanoTime());
+            bench.stop().sleep(LoadTimeline.MARGIN_MS);
+        });
+        LoadTimeline timeline = new LoadTimeline(store, samples, start.get(), end.get());
         bench.report(
-                loadingMs,
-                "%s, %d connections: p99 ms during a load of %.1f s (quiet %.2f)",
+                timeline.during().p99Ms(),
+                "%s, %d connections: p99 ms during a load of %.1f s (%.2f before, %.2f after)",
                 store,
                 SingleReads.CONNECTIONS,
-                (System.nanoTime() - start) / 1e9,
-                quiet.getValueAtPercentile(99) / 1e6);
-        return loadingMs;
+                timeline.loadSeconds(),
+                timeline.before().p99Ms(),
+                timeline.after().p99Ms());
+        return timeline;
+    }
+
+    private void plot(List<LoadTimeline> stores) throws IOException {
+        String title = Output.text(
+                "%,d entities, %d connections, %,d reads per second; %,d reads per point",
+                data.count(), SingleReads.CONNECTIONS, SingleReads.READS_PER_SECOND, LoadTimeline.READS_PER_INTERVAL);
+        Path target = Path.of(System.getProperty("sluice.home", "."), "benchmarks", "target");
+        Path file = Files.createDirectories(target).resolve("read-latency.svg");
+        Files.writeString(file, LatencyPlot.svg(title, stores));
+        Output.line(bench.out(), "plot of the read latency: %s", file);
     }
 
     private void compare(Side gateway, Side peer, Selection selection, boolean isCold)

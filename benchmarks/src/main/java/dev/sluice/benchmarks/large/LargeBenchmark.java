@@ -28,7 +28,8 @@ import picocli.CommandLine.Spec;
             "Measures a realistic table that is 32 times the block cache.",
             "",
             "disk: the stored size, the bytes per read, cold reads against fio, and the read latency around a replace.",
-            "kvrocks: batches through the gateway, and single reads during a load, against Kvrocks, on a fifth of the table.",
+            "kvrocks: batches through the gateway, and single reads during a load, against Kvrocks, on a fifth of the table."
+                    + " Plots the single reads in benchmarks/target/read-latency.svg.",
             "replicas: batches, idle cost and memory of a server with 512 replicas, on a fifth of the table.",
             "growth: a load, a changes-only night, an app checkpoint, a restore and a rebuilt server, with a fifth of the table and with twice the table.",
             "",

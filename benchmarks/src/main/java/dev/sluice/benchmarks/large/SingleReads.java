@@ -1,6 +1,7 @@
 package dev.sluice.benchmarks.large;
 
 import dev.sluice.benchmarks.measure.OpenLoop;
+import dev.sluice.benchmarks.measure.Samples;
 import dev.sluice.bulkload.work.StoppedException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -10,14 +11,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
-import org.HdrHistogram.Histogram;
-import org.HdrHistogram.SynchronizedHistogram;
 import redis.clients.jedis.Jedis;
 
 /** Many Redis connections that read one entity at a time, at a fixed total rate. Latency counts from each read's scheduled start. */
 final class SingleReads implements AutoCloseable {
     static final int CONNECTIONS = 64;
-    private static final int READS_PER_SECOND = 2_000;
+    static final int READS_PER_SECOND = 2_000;
     private static final int WARM_UP_READS = 60_000;
     private static final int TIMEOUT_MS = 60_000;
 
@@ -45,9 +44,9 @@ final class SingleReads implements AutoCloseable {
         }
     }
 
-    /** Reads among the first {@code entities} while the work runs. Returns the latencies in nanoseconds. */
-    Histogram during(Selection selection, int entities, Work work) throws IOException, StoppedException {
-        Histogram nanos = new SynchronizedHistogram(3);
+    /** Reads among the first {@code entities} while the work runs. */
+    Samples during(Selection selection, int entities, Work work) throws IOException, StoppedException {
+        Samples samples = new Samples();
         AtomicBoolean isOver = new AtomicBoolean();
         List<CompletableFuture<Void>> readers = new ArrayList<>();
         long start = System.nanoTime();
@@ -61,12 +60,7 @@ final class SingleReads implements AutoCloseable {
             long first = start + (CONNECTIONS + readers.size()) * 1_000_000_000L / READS_PER_SECOND;
             Runnable reader = () -> {
                 LockSupport.parkNanos(first - System.nanoTime());
-                new OpenLoop()
-                        .run(
-                                read,
-                                (double) READS_PER_SECOND / CONNECTIONS,
-                                due -> !isOver.get(),
-                                (due, ended, ok) -> nanos.recordValue(ended - due));
+                new OpenLoop().run(read, (double) READS_PER_SECOND / CONNECTIONS, due -> !isOver.get(), samples);
             };
             readers.add(CompletableFuture.runAsync(reader, task -> new Thread(task).start()));
         }
@@ -76,7 +70,7 @@ final class SingleReads implements AutoCloseable {
             isOver.set(true);
         }
         readers.forEach(CompletableFuture::join);
-        return nanos;
+        return samples;
     }
 
     @Override

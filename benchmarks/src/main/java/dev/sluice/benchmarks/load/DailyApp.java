@@ -1,6 +1,7 @@
 package dev.sluice.benchmarks.load;
 
 import dev.sluice.benchmarks.measure.OpenLoop;
+import dev.sluice.benchmarks.measure.Samples;
 import dev.sluice.bulkload.load.KeepWrites;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;

@@ -1,6 +1,7 @@
 package dev.sluice.benchmarks.load;
 
 import dev.sluice.benchmarks.measure.OpenLoop;
+import dev.sluice.benchmarks.measure.Samples;
 import dev.sluice.client.RowWriter;
 import dev.sluice.client.Table;
 import java.nio.ByteBuffer;

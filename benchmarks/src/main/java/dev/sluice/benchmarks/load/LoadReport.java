@@ -4,6 +4,7 @@ import static dev.sluice.benchmarks.measure.Output.text;
 
 import dev.sluice.benchmarks.load.LoadResult.ForegroundFigures;
 import dev.sluice.benchmarks.load.LoadResult.Time;
+import dev.sluice.benchmarks.measure.Samples;
 import dev.sluice.benchmarks.measure.Summary;
 import dev.sluice.common.view.TextTable;
 import java.util.ArrayList;

@@ -1,5 +1,6 @@
 package dev.sluice.benchmarks.load;
 
+import dev.sluice.benchmarks.measure.Samples;
 import dev.sluice.benchmarks.measure.Summary;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -2,6 +2,7 @@ package dev.sluice.benchmarks.load;
 
 import dev.sluice.benchmarks.load.LoadResult.ForegroundFigures;
 import dev.sluice.benchmarks.load.LoadResult.Time;
+import dev.sluice.benchmarks.measure.Samples;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.client.LoadSource;

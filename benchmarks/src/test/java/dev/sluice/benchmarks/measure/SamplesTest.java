@@ -1,4 +1,4 @@
-package dev.sluice.benchmarks.load;
+package dev.sluice.benchmarks.measure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,6 +1,5 @@
-package dev.sluice.benchmarks.load;
+package dev.sluice.benchmarks.measure;
 
-import dev.sluice.benchmarks.measure.OpenLoop;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.LinkedHashMap;
@@ -12,7 +11,7 @@ import org.HdrHistogram.Histogram;
  * Records every open-loop operation with its scheduled start time, because the boundaries of the measurement periods are known only
  * afterwards. Thread-safe.
  */
-final class Samples implements OpenLoop.Recorder {
+public final class Samples implements OpenLoop.Recorder {
     private static final int COUNT_MAX = 20_000_000;
     private static final long HIGHEST_NANOS = TimeUnit.SECONDS.toNanos(60);
 
@@ -26,8 +25,8 @@ final class Samples implements OpenLoop.Recorder {
      *
      * @param failed the number of failed operations; their latencies are included
      */
-    record Figures(long count, long failed, double p50Ms, double p99Ms, double p999Ms, double maxMs) {
-        Map<String, Object> json() {
+    public record Figures(long count, long failed, double p50Ms, double p99Ms, double p999Ms, double maxMs) {
+        public Map<String, Object> json() {
             Map<String, Object> json = new LinkedHashMap<>();
             json.put("count", count);
             json.put("failed", failed);
@@ -54,8 +53,12 @@ final class Samples implements OpenLoop.Recorder {
         count++;
     }
 
+    public synchronized int count() {
+        return count;
+    }
+
     /** Returns the statistics of operations scheduled from {@code fromNanos} (inclusive) to {@code untilNanos} (exclusive). */
-    synchronized Figures between(long fromNanos, long untilNanos) {
+    public synchronized Figures between(long fromNanos, long untilNanos) {
         Histogram histogram = new Histogram(HIGHEST_NANOS, 3);
         long failures = 0;
         for (int i = 0; i < count; i++) {
