@@ -4,14 +4,17 @@ import dev.sluice.client.MultiGetQuery;
 import dev.sluice.client.Table;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 
 /** Runs operations through the client against a cluster, with many requests in flight per connection. */
 final class ClientBackend implements BenchmarkBackend {
     private final Table table;
+    private final DataSet data;
     private final int inFlightMax;
 
-    ClientBackend(Table table, int inFlightMax) {
+    ClientBackend(Table table, DataSet data, int inFlightMax) {
         this.table = table;
+        this.data = data;
         this.inFlightMax = inFlightMax;
     }
 
@@ -24,7 +27,7 @@ final class ClientBackend implements BenchmarkBackend {
     public void read(long row, Done done) {
         reportOutcome(
                 table.get(DataSet.hashKey(row), DataSet.sortKey(row)),
-                value -> value.filter(bytes -> bytes.length > 0).isPresent(),
+                value -> value.filter(bytes -> data.isValueOf(row, bytes)).isPresent(),
                 done);
     }
 
@@ -39,7 +42,10 @@ final class ClientBackend implements BenchmarkBackend {
                 MultiGetQuery.all().from(DataSet.sortKey(row), true).maxRows(rowsMax);
         reportOutcome(
                 table.multiGet(DataSet.hashKey(row), query),
-                result -> !result.cells().isEmpty(),
+                result -> !result.cells().isEmpty()
+                        && IntStream.range(0, result.cells().size())
+                                .allMatch(i -> data.isValueOf(
+                                        row + i, result.cells().get(i).value())),
                 done);
     }
 

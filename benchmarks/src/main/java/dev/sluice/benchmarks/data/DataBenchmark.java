@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -181,6 +182,10 @@ public final class DataBenchmark implements Callable<Integer> {
         try (Onebox onebox = Onebox.start(layout);
                 SluiceClient client = SluiceClient.connect(layout.metaServers(), ClientOptions.DEFAULTS)) {
             Readiness.await(client, onebox.layout().replicaServers().size(), TIMEOUT_MS);
+            Optional<String> problem = Readiness.awaitNewestFormat(client, TIMEOUT_MS, () -> {});
+            if (problem.isPresent()) {
+                throw new IOException("the cluster still writes format " + problem.get());
+            }
             for (int bytes : valueBytes) {
                 measure(client, bytes, cases);
             }
@@ -230,7 +235,7 @@ public final class DataBenchmark implements Callable<Integer> {
         printProgress("loading %,d rows of %,d bytes", rows, bytes);
         FileSetLocation fileSet = load(client.admin(), app, data);
         try (EngineBackend engine = EngineBackend.open(directory.resolve("engine-" + bytes), fileSet, partitions)) {
-            Sides sides = new Sides(engine, new ClientBackend(client.table(app), inFlight), data);
+            Sides sides = new Sides(engine, new ClientBackend(client.table(app), data, inFlight), data);
             for (Workload workload : workloads) {
                 for (KeyDistribution distribution : keys) {
                     Case next = new Case(workload, distribution, bytes);

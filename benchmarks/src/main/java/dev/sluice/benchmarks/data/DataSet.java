@@ -3,6 +3,7 @@ package dev.sluice.benchmarks.data;
 import dev.sluice.bulkload.build.Row;
 import dev.sluice.bulkload.build.RowSource;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -12,6 +13,7 @@ final class DataSet {
     static final int ROWS_PER_HASH_KEY = 100;
 
     private static final int VALUES = 256;
+    private static final int VERSIONS = 4;
 
     private final long rows;
     private final byte[][] values = new byte[VALUES][];
@@ -37,8 +39,18 @@ final class DataSet {
         return digits("f", row % ROWS_PER_HASH_KEY, 2);
     }
 
-    byte[] value(long draw) {
-        return values[(int) (draw & (VALUES - 1))];
+    /** Each row has only a few versions, so that a read can be verified without tracking concurrent writes. */
+    byte[] value(long row, long draw) {
+        return values[Math.floorMod(row * VERSIONS + Math.floorMod(draw, VERSIONS), VALUES)];
+    }
+
+    boolean isValueOf(long row, byte[] found) {
+        for (int version = 0; version < VERSIONS; version++) {
+            if (Arrays.equals(found, value(row, version))) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Returns all rows as input for a file set build. */
@@ -52,7 +64,7 @@ final class DataSet {
                     return null;
                 }
                 long row = next++;
-                return new Row(hashKey(row), sortKey(row), value(row), 0);
+                return new Row(hashKey(row), sortKey(row), value(row, row * VERSIONS / VALUES), 0);
             }
 
             @Override

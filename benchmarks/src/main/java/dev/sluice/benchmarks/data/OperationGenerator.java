@@ -34,11 +34,14 @@ final class OperationGenerator {
         Workload.Kind kind = workload.next(random);
         switch (kind) {
             case READ -> contestant.read(chosen(), done);
-            case UPDATE -> contestant.write(chosen(), data.value(random.nextLong()), done);
+            case UPDATE -> {
+                long row = chosen();
+                contestant.write(row, data.value(row, random.nextLong()), done);
+            }
             case SCAN -> contestant.scan(chosen(), 1 + random.nextInt(SCAN_ROWS_MAX), done);
             case INSERT -> {
                 long row = rowCount.get();
-                contestant.write(row, data.value(random.nextLong()), ok -> {
+                contestant.write(row, data.value(row, random.nextLong()), ok -> {
                     rowCount.compareAndSet(row, row + 1);
                     done.done(ok);
                 });

@@ -3,6 +3,7 @@ package dev.sluice.benchmarks.large;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import dev.sluice.benchmarks.measure.MemoryWatch;
+import dev.sluice.benchmarks.measure.SizingAdvice;
 import dev.sluice.benchmarks.serving.Entities;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.client.ClientException;
@@ -35,11 +36,7 @@ final class ManyReplicas {
     /** The memtables of so many written replicas need more than the small cache. */
     private static final int BUSY_CACHE_MEBIBYTES = 256;
 
-    /** The terms of the sizing advice in the manual. */
     private static final int HEAP_MEBIBYTES = 1024;
-
-    private static final int FIXED_MEBIBYTES = 512;
-    private static final double CACHE_WITH_MARGIN = 1.1;
 
     private final Workbench bench;
     private final RealisticTable data;
@@ -71,10 +68,8 @@ final class ManyReplicas {
             measureIdle(many);
             many.restartWithCache(BUSY_CACHE_MEBIBYTES);
             keepBusy(many, root);
-            double advised = HEAP_MEBIBYTES
-                    + BUSY_CACHE_MEBIBYTES * CACHE_WITH_MARGIN
-                    + FIXED_MEBIBYTES
-                    + (double) MANY / servers;
+            double advised =
+                    (double) SizingAdvice.replicaServerMebibytes(HEAP_MEBIBYTES, BUSY_CACHE_MEBIBYTES, MANY / servers);
             long peak = many.pids().stream()
                             .mapToLong(MemoryWatch::peakResidentBytes)
                             .max()

@@ -7,22 +7,19 @@ import dev.sluice.bulkload.build.BuildException;
 import dev.sluice.bulkload.sst.SstOptions;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
-import dev.sluice.client.AdminClient;
-import dev.sluice.client.CheckpointSource;
 import dev.sluice.client.ClientException;
 import dev.sluice.client.LoadSource;
-import dev.sluice.client.LoadStatus;
 import dev.sluice.client.SluiceClient;
 import dev.sluice.client.Table;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.dist.logging.Logging;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.shell.fileset.ByteSize;
-import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -43,7 +40,7 @@ import picocli.CommandLine.Spec;
             "Times checkpoints, restores and epochs against their baselines, in alternating runs.",
             "",
             "Each round loads a set into a fresh cluster of three replica servers in this process, checkpoints and restores the app,"
-                    + " and lets a plain program read the rows of one replica and write them again, with fsync. It then measures"
+                    + " and copies the set's files once, with fsync. Restored rows are verified. It then measures"
                     + " fixed-rate reads during a checkpoint, and updates, reads and writes with and without epochs."
         },
         mixinStandardHelpOptions = true,
@@ -52,7 +49,6 @@ import picocli.CommandLine.Spec;
 public final class CheckpointBenchmark implements Callable<Integer> {
     private static final String APP = "load";
     private static final int IN_FLIGHT = 64;
-    private static final long POLL_MS = 5;
     private static final int MARKS = 200;
     private static final byte[] NO_SORT_KEY = {};
 
@@ -102,6 +98,7 @@ public final class CheckpointBenchmark implements Callable<Integer> {
     private final StopSignal stop = new StopSignal();
     private final List<String> ratioLines = new ArrayList<>();
     private final Failures failures = new Failures();
+    private final SplittableRandom random = new SplittableRandom(1);
 
     @Override
     public Integer call() throws Exception {
@@ -127,19 +124,17 @@ public final class CheckpointBenchmark implements Callable<Integer> {
         for (int round = 0; round <= rounds; round++) {
             Path backups = directory.resolve("backups");
             try (Cluster cluster = Cluster.start(directory.resolve("cluster"), Map.of())) {
-                cluster.awaitNewestFormat(stop);
                 cluster.createApp(APP, partitions);
                 double load = load(cluster, set);
                 double save = checkpoint(cluster, backups);
-                double restore = restore(cluster, backups);
-                double rewrite = new SstRewriteBaseline(set.sst(), SstOptions.DEFAULTS, stop)
-                        .run(directory.resolve("rewritten"));
+                double restore = new TimedCheckpoints(cluster, APP, stop).restore(backups, rows);
+                double copy = new FileCopyBaseline(set.sst(), 1, stop).run(directory.resolve("copy")) / 1e9;
                 if (round > 0) { // round 0 is the JIT warm-up
                     printProgress(
-                            "round %d of %d: load %.2f s, checkpoint %.2f s, restore %.2f s, plain program %.2f s",
-                            round, rounds, load, save, restore, rewrite);
+                            "round %d of %d: load %.2f s, checkpoint %.2f s, restore %.2f s, file copy %.2f s",
+                            round, rounds, load, save, restore, copy);
                     restores.add(restore / load);
-                    saves.add(save / rewrite);
+                    saves.add(save / copy);
                 }
                 if (round == rounds) {
                     reads(cluster, set, directory.resolve("backups-2"));
@@ -150,18 +145,18 @@ public final class CheckpointBenchmark implements Callable<Integer> {
             }
         }
         ratioLines.add("restore ÷ load of the same rows: " + Summary.of(restores));
-        ratioLines.add("checkpoint ÷ a plain program that reads one replica and writes it: " + Summary.of(saves));
+        ratioLines.add("checkpoint ÷ a copy of the loaded files with fsync: " + Summary.of(saves));
         marks(directory);
     }
 
     private void compareUnchanged(BuiltSet set, Path directory) throws IOException, StoppedException {
         try (Cluster cluster = Cluster.start(directory.resolve("cluster"), Map.of())) {
-            cluster.awaitNewestFormat(stop);
             cluster.createApp(APP, partitions);
             printProgress("loaded %,d rows in %.2f s", set.rows().rows(), load(cluster, set));
             double ratio = new TimedCheckpoints(cluster, APP, stop)
-                    .compareUnchanged(directory.resolve("backups"), rounds, line -> printProgress("%s", line));
-            printProgress("checkpoint of an unchanged app ÷ full checkpoint: %.2f", ratio);
+                    .compareUnchanged(
+                            directory.resolve("backups"), set.rows(), rounds, line -> printProgress("%s", line));
+            printProgress("checkpoint of an unchanged app ÷ full checkpoint: %.3f", ratio);
         }
     }
 
@@ -174,23 +169,6 @@ public final class CheckpointBenchmark implements Callable<Integer> {
 
     private double checkpoint(Cluster cluster, Path backups) throws StoppedException {
         return new TimedCheckpoints(cluster, APP, stop).time(backups);
-    }
-
-    private double restore(Cluster cluster, Path backups) throws StoppedException {
-        AdminClient admin = cluster.admin();
-        long start = System.nanoTime();
-        admin.checkpoints().restore("restored", CheckpointSource.newest(backups.toString()));
-        LoadStatus status = admin.queryBulkLoad("restored");
-        while (status.status() != BulkLoadStatus.BLS_SUCCEED) {
-            if (status.isEnded()) {
-                throw new IllegalStateException("the restore ended with " + status.status() + ": " + status.hint());
-            }
-            stop.sleep(POLL_MS);
-            status = admin.queryBulkLoad("restored");
-        }
-        double took = (System.nanoTime() - start) / 1e9;
-        admin.dropApp("restored", 0);
-        return took;
     }
 
     private void reads(Cluster cluster, BuiltSet set, Path backups) throws StoppedException {
@@ -222,22 +200,24 @@ public final class CheckpointBenchmark implements Callable<Integer> {
 
     private void epochs(Cluster cluster, LoadRows rows) throws StoppedException {
         Table table = cluster.table(APP);
-        SplittableRandom chance = new SplittableRandom(1);
+        LongFunction<CompletableFuture<?>> update =
+                row -> table.put(LoadRows.hashKey(row), NO_SORT_KEY, rows.value(row));
+        // Warms up the JIT compiler, which would otherwise slow down only the first side.
+        rate(rows, update);
+        readRate(table, rows);
         List<Double> updates = new ArrayList<>();
         List<Double> reads = new ArrayList<>();
         for (int round = 0; round < rounds; round++) {
-            double without = rate(number ->
-                    table.put(LoadRows.hashKey(chance.nextLong(rows.rows())), NO_SORT_KEY, rows.value(number)));
+            double without = rate(rows, update);
             cluster.admin().setAppEnvs(APP, Map.of("replica.epoch_interval_ms", "1000"));
             stop.sleep(1_000);
-            double with = rate(number ->
-                    table.put(LoadRows.hashKey(chance.nextLong(rows.rows())), NO_SORT_KEY, rows.value(number)));
+            double with = rate(rows, update);
             updates.add(without / with);
             cluster.admin().setAppEnvs(APP, Map.of("replica.epoch_interval_ms", "0"));
             long epoch = ClientException.await(cluster.epochs().mark(List.of(APP)));
             Table then = table.atEpoch(epoch);
-            double latest = rate(number -> table.get(LoadRows.hashKey(chance.nextLong(rows.rows())), NO_SORT_KEY));
-            double atEpoch = rate(number -> then.get(LoadRows.hashKey(chance.nextLong(rows.rows())), NO_SORT_KEY));
+            double latest = readRate(table, rows);
+            double atEpoch = readRate(then, rows);
             reads.add(latest / atEpoch);
             printProgress(
                     "updates per second: %,.0f without epochs, %,.0f with one every second; reads: %,.0f latest, %,.0f at an"
@@ -248,15 +228,25 @@ public final class CheckpointBenchmark implements Callable<Integer> {
         ratioLines.add("time per read at an epoch ÷ latest: " + Summary.of(reads));
     }
 
-    /** Returns the operations per second with {@code IN_FLIGHT} operations in flight. */
-    private double rate(LongFunction<CompletableFuture<?>> operation) throws StoppedException {
+    private double readRate(Table table, LoadRows rows) throws StoppedException {
+        return rate(
+                rows,
+                row -> table.get(LoadRows.hashKey(row), NO_SORT_KEY).thenAccept(found -> {
+                    if (!Arrays.equals(found.orElse(null), rows.value(row))) {
+                        failures.addWrong();
+                    }
+                }));
+    }
+
+    /** Returns the operations on random rows per second, with {@code IN_FLIGHT} operations in flight. */
+    private double rate(LoadRows rows, LongFunction<CompletableFuture<?>> operation) throws StoppedException {
         Semaphore free = new Semaphore(IN_FLIGHT);
         AtomicLong done = new AtomicLong();
         long start = System.nanoTime();
         long until = start + seconds * 1_000_000_000L;
-        for (long number = 0; System.nanoTime() < until; number++) {
+        while (System.nanoTime() < until) {
             free.acquireUninterruptibly();
-            var unused = operation.apply(number).whenComplete((result, failure) -> {
+            var unused = operation.apply(random.nextLong(rows.rows())).whenComplete((result, failure) -> {
                 if (failure == null) {
                     done.incrementAndGet();
                 } else {
@@ -276,7 +266,6 @@ public final class CheckpointBenchmark implements Callable<Integer> {
         List<Double> writes = new ArrayList<>();
         try (Cluster cluster =
                 Cluster.start(directory.resolve("cluster"), Map.of("replication.plog_force_flush", "true"))) {
-            cluster.awaitNewestFormat(stop);
             cluster.createApp(APP, partitions);
             for (int number = -MARKS; number < MARKS; number++) {
                 stop.throwIfStopped();

@@ -1,7 +1,5 @@
 package dev.sluice.benchmarks.load;
 
-import dev.sluice.bulkload.work.StopSignal;
-import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.client.AdminClient;
 import dev.sluice.client.ClientOptions;
 import dev.sluice.client.Epochs;
@@ -9,7 +7,6 @@ import dev.sluice.client.SluiceClient;
 import dev.sluice.client.Table;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.file.LocalFileSystem;
-import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.OneboxProcesses;
@@ -23,13 +20,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** A fresh cluster of one meta server and three replica servers. Closing it deletes its data. */
 final class Cluster implements AutoCloseable {
     static final int REPLICAS = 3;
 
     private static final int TIMEOUT_MS = 60_000;
-    private static final long FORMAT_POLL_MS = 100;
     private static final String BYTES_FROM_STORE = "bulk_load_download_file_bytes_total";
 
     private final OneboxLayout layout;
@@ -73,18 +70,15 @@ final class Cluster implements AutoCloseable {
         Cluster cluster = new Cluster(layout, stopServers, pids, client);
         try {
             Readiness.await(client, REPLICAS, TIMEOUT_MS, check);
+            // A new cluster starts with the oldest format, in which loads take other code paths.
+            Optional<String> problem = Readiness.awaitNewestFormat(client, TIMEOUT_MS, check);
+            if (problem.isPresent()) {
+                throw new IOException("the cluster still writes format " + problem.get());
+            }
             return cluster;
         } catch (IOException | RuntimeException e) {
             cluster.close();
             throw e;
-        }
-    }
-
-    /** Waits until the cluster uses the newest format version, which checkpoints and epochs require. */
-    void awaitNewestFormat(StopSignal stop) throws StoppedException {
-        String newest = Integer.toString(FormatVersions.NEWEST);
-        while (!newest.equals(admin().clusterInfo().get("format"))) {
-            stop.sleep(FORMAT_POLL_MS);
         }
     }
 

@@ -32,7 +32,7 @@ import picocli.CommandLine.Spec;
             "",
             "Downloads, write throughput and the write pause at a publish are measured with and without the feature, in turns,"
                     + " on a cluster in this process. Peak resident memory is measured with a process for the builder and for"
-                    + " each server (Linux only). A replica server's limit is its heap plus its block cache.",
+                    + " each server (Linux only). A replica server's limit is the manual's sizing advice.",
             "",
             "Every load is a replace, during which a client without retries writes and reads 500 rows per second. All rows are"
                     + " verified after each load. The exit code is 1 if a row is wrong or a client operation failed."
@@ -153,7 +153,6 @@ public final class DailyBenchmark implements Callable<Integer> {
         DailyRun run = newRun(directory);
         PrintWriter out = spec.commandLine().getOut();
         try (Cluster cluster = Cluster.start(directory.resolve("cluster"), DailyRun.SERVER_OPTIONS)) {
-            cluster.awaitNewestFormat(stop);
             if (onlyDownloads) {
                 out.println(DailyReport.downloadRatio(run.downloads(cluster)));
             } else {
@@ -169,7 +168,6 @@ public final class DailyBenchmark implements Callable<Integer> {
                 new DailyRun.Limits(builderMemory.bytes(), serverHeap.bytes(), serverCache.bytes()),
                 arguments -> launch(arguments, directory));
         try (Cluster cluster = Cluster.start(directory.resolve("cluster"), DailyRun.SERVER_OPTIONS)) {
-            cluster.awaitNewestFormat(stop);
             List<Pair> downloads = run.downloads(cluster);
             List<Pair> pauses = run.pauses(cluster);
             // Last, because its compactions would disturb the pauses.

@@ -3,6 +3,7 @@ package dev.sluice.benchmarks.load;
 import dev.sluice.benchmarks.load.DailyReport.Memory;
 import dev.sluice.benchmarks.load.DailyReport.Pair;
 import dev.sluice.benchmarks.measure.MemoryWatch;
+import dev.sluice.benchmarks.measure.SizingAdvice;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.client.SluiceClient;
@@ -174,12 +175,13 @@ final class DailyRun {
         progress.accept("memory: starting the servers");
         try (Cluster cluster =
                 Cluster.startProcesses(directory.resolve("processes"), options, List.of("-Xmx" + limits.heap))) {
-            cluster.awaitNewestFormat(stop);
             Peaks small = peaks(cluster, 1, limits, launcher);
             Peaks large = peaks(cluster, SCALE, limits, launcher);
+            long advised =
+                    SizingAdvice.replicaServerMebibytes(limits.heap >> 20, limits.cache >> 20, 2 * DailyApp.PARTITIONS);
             return List.of(
                     new Memory("builder", small.builder, large.builder, limits.builder),
-                    new Memory("replica server", small.replica, large.replica, limits.heap + limits.cache),
+                    new Memory("replica server", small.replica, large.replica, advised << 20),
                     new Memory("meta server", small.meta, large.meta, limits.heap));
         }
     }

@@ -139,7 +139,6 @@ final class EndToEndLoadRun {
             throws IOException, StoppedException {
         try (Cluster cluster = Cluster.start(directory.resolve("cluster"), settings)) {
             int appId = cluster.createApp(APP, partitions);
-            cluster.awaitNewestFormat(stop);
             T result = load.run(cluster);
             requireAllRows(input, cluster, appId);
             return result;

@@ -85,7 +85,6 @@ final class MonthRun {
         List<MonthDay> days = new ArrayList<>();
         try (Cluster cluster = Cluster.start(directory.resolve("cluster"), serverOptions());
                 SluiceClient client = cluster.clientWithoutRetries()) {
-            cluster.awaitNewestFormat(stop);
             Map<LoadMode, Integer> appIds = new EnumMap<>(LoadMode.class);
             for (LoadMode mode : MODES) {
                 Map<String, String> envs =

@@ -102,6 +102,7 @@ public final class ScrubBenchmark implements Callable<Integer> {
                 for (int round = 1; round <= rounds; round++) {
                     ratios.add(round("round " + round, cluster, appId, foreground));
                 }
+                foreground.close();
                 foreground.failures().requireNone();
                 return ratios;
             }

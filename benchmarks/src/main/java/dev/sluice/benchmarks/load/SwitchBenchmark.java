@@ -95,7 +95,6 @@ public final class SwitchBenchmark implements Callable<Integer> {
         Map<String, String> options = new HashMap<>(DailyRun.SERVER_OPTIONS);
         options.put("replication.plog_force_flush", "true");
         try (Cluster cluster = Cluster.start(directory.resolve("cluster"), options)) {
-            cluster.awaitNewestFormat(stop);
             cluster.createApp(APP, partitions);
             List<Double> measured = new ArrayList<>();
             for (int number = 0; number <= rounds; number++) {

@@ -1,6 +1,8 @@
 package dev.sluice.benchmarks.tls;
 
 import dev.sluice.benchmarks.measure.CpuTime;
+import dev.sluice.benchmarks.measure.Output;
+import dev.sluice.benchmarks.measure.Summary;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.common.rpc.RequestHeader;
@@ -84,7 +86,13 @@ public final class TlsBenchmark implements Callable<Integer> {
         try (RpcIo io = RpcIo.start("tls-benchmark", 2)) {
             Tls tls = new Tls(issue(directory));
             try (NettyRpcServer server = start(io, tls)) {
-                out.printf(Locale.ROOT, "%-30s %28s %28s%n", "microseconds of CPU for", "without TLS", "with TLS");
+                out.printf(
+                        Locale.ROOT,
+                        "%-30s %28s %28s %6s%n",
+                        "microseconds of CPU for",
+                        "without TLS",
+                        "with TLS",
+                        "ratio");
                 for (Case each : CASES) {
                     List<Double> without = new ArrayList<>();
                     List<Double> with = new ArrayList<>();
@@ -96,8 +104,13 @@ public final class TlsBenchmark implements Callable<Integer> {
                             with.add(encrypted);
                         }
                     }
-                    out.printf(Locale.ROOT, "%-30s %28s %28s%n", each.name(), summary(without), summary(with));
-                    out.flush();
+                    Output.line(
+                            out,
+                            "%-30s %28s %28s %6.2f",
+                            each.name(),
+                            Summary.of(without),
+                            Summary.of(with),
+                            Summary.of(with).median() / Summary.of(without).median());
                 }
             }
         } finally {
@@ -154,15 +167,5 @@ public final class TlsBenchmark implements Callable<Integer> {
         Path certificate = Files.writeString(directory.resolve("certificate"), server.getCertificatePEM());
         Path key = Files.writeString(directory.resolve("key"), server.getPrivateKeyPEM());
         return TlsSettings.trusting(trusted).as(certificate, key);
-    }
-
-    private static String summary(List<Double> values) {
-        List<Double> sorted = values.stream().sorted().toList();
-        return String.format(
-                Locale.ROOT,
-                "%.1f (%.1f-%.1f)",
-                sorted.get(sorted.size() / 2),
-                sorted.get(0),
-                sorted.get(sorted.size() - 1));
     }
 }

@@ -25,7 +25,6 @@ class DailyTest {
         DailyRun run = new DailyRun(new DailyRun.Plan(2_000, 100, 1, 1, 50), directory, stop, line -> {});
 
         try (Cluster cluster = Cluster.start(directory.resolve("cluster"), DailyRun.SERVER_OPTIONS)) {
-            cluster.awaitNewestFormat(stop);
 
             assertThat(run.downloads(cluster))
                     .singleElement()
