@@ -70,7 +70,7 @@ final class StubbedCluster implements StateListener {
     /**
      * The leader's cumulative work counters.
      *
-     * @param busyNanos real time spent in the leader's tasks
+     * @param busyNanos CPU time spent in the leader's tasks
      * @param atMs virtual time
      */
     record Work(long busyNanos, long entries, long records, long journalBytes, long atMs) {

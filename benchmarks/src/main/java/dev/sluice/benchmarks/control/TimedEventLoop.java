@@ -1,9 +1,10 @@
 package dev.sluice.benchmarks.control;
 
+import dev.sluice.benchmarks.measure.CpuTime;
 import dev.sluice.common.time.EventLoop;
 import java.util.concurrent.Executor;
 
-/** An event loop decorator that measures the real time spent in its own tasks, excluding the rest of the simulation. */
+/** An event loop decorator that measures the CPU time spent in its own tasks, excluding the rest of the simulation. */
 final class TimedEventLoop implements EventLoop, Executor {
     private final EventLoop time;
     private long nanos;
@@ -28,11 +29,11 @@ final class TimedEventLoop implements EventLoop, Executor {
     }
 
     private void run(Runnable task) {
-        long began = System.nanoTime();
+        long began = CpuTime.ofThisThreadNanos();
         try {
             task.run();
         } finally {
-            nanos += System.nanoTime() - began;
+            nanos += CpuTime.ofThisThreadNanos() - began;
         }
     }
 

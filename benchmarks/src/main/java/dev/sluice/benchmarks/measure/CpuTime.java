@@ -36,7 +36,7 @@ public final class CpuTime {
     }
 
     /** Returns the CPU time used by the calling thread. */
-    static long ofThisThreadNanos() {
+    public static long ofThisThreadNanos() {
         return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
     }
 
