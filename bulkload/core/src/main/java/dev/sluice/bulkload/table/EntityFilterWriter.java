@@ -79,12 +79,22 @@ final class EntityFilterWriter {
         }
     }
 
-    /** Writes the meta block, unless a patched file has too many entities for one block. */
+    /** Whether the filter fits in its block. No entity may be added afterwards. */
+    boolean fits() {
+        return finish().isPresent();
+    }
+
+    /** Writes the meta block if it {@link #fits}. */
     Optional<BlockHandle> write(BlockOutput out) throws IOException {
+        Optional<ByteSink> block = finish();
+        return block.isEmpty() ? Optional.empty() : Optional.of(out.add(block.get(), Codec.NONE));
+    }
+
+    private Optional<ByteSink> finish() {
         if (!appended.isEmpty()) {
             endSegment();
         }
         ByteSink block = StoredEntityFilter.encode(segments);
-        return isAbandoned || block.length() > BYTES_MAX ? Optional.empty() : Optional.of(out.add(block, Codec.NONE));
+        return isAbandoned || block.length() > BYTES_MAX ? Optional.empty() : Optional.of(block);
     }
 }

@@ -102,6 +102,7 @@ public final class TablePatcher {
         if (summary.blocks == 0) {
             return 0;
         }
+        require(summary.entities.fits(), "the file has too many entities for its entity filter");
         summary.finish(out, compressor(), out.position(), Optional.empty(), index);
         return summary.rows;
     }

@@ -2,6 +2,7 @@ package dev.sluice.bulkload.table;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.bulkload.sst.LayerMerge;
 import dev.sluice.bulkload.sst.LayerPatcher;
@@ -44,6 +45,10 @@ final class StoredEntityFilterTest {
         for (Path file : files) {
             assertThat(StoredEntityFilter.read(file)).isPresent();
         }
+        // The server then rewrites the rows into new files.
+        assertThatThrownBy(() -> patch(files.subList(0, 1), 4 * 3_400_000, 900_000))
+                .isInstanceOf(IOException.class)
+                .hasMessageContaining("too many entities");
     }
 
     @Test
