@@ -75,8 +75,8 @@ public interface EngineMaintenance {
     }
 
     /**
-     * Continues to build the {@link EntityFilter} of the current generation until the time is up. Returns true if it has paused in a scan of
-     * rows, which the caller should throttle. One thread at a time may call it. Blocks.
+     * Continues to build the {@link EntityFilter} of the current generation until the time is up, and saves it if the files have changed.
+     * Returns true if it has paused in a scan of rows, which the caller should throttle. One thread at a time may call it. Blocks.
      */
     default boolean buildEntityFilter(BooleanSupplier isTimeUp) {
         return false;

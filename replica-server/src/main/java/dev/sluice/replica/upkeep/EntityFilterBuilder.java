@@ -8,7 +8,7 @@ import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs the steps that build a replica's entity filter on a pool. Confined to the replica's event loop. */
+/** Runs the steps that build and save a replica's entity filter on a pool. Confined to the replica's event loop. */
 final class EntityFilterBuilder {
     private static final Logger LOG = LoggerFactory.getLogger(EntityFilterBuilder.class);
     private static final long STEP_MS = 50;

@@ -100,12 +100,14 @@ public final class ReplicaMaintenance {
     /** Starts the work that is due. With {@code holdsGenerations}, no generation is dropped. */
     public void onTick(RoleName role, @Nullable AppDescription app, boolean holdsGenerations) {
         boolean isPublishing = storage.applier().isPublishing();
+        if (!slot.isVacant() && !isPublishing) {
+            entityFilter.onTick(slot.watched());
+        }
         // Work that depends on the app's envs waits for the first directive.
         if (app != null && !slot.isVacant() && !isPublishing) {
             if (!holdsGenerations) {
                 keptGenerations.onTick(slot.engine(), app.getEnvs());
             }
-            entityFilter.onTick(slot.watched());
             boolean mayCompact = isMember(role) && !storage.health().diskRejectsBackgroundWork();
             compaction.onTick(slot.watched(), app.getEnvs(), mayCompact && !automaticCompaction.isRunning());
             if (mayCompact && !compaction.isRunning()) {

@@ -224,16 +224,75 @@ final class EntityFilterTest {
     }
 
     @Test
-    void thePeriodicCheckSavesTheFilter() throws IOException {
+    void theFilterIsSavedOnceTheFilesChange() throws IOException {
         publish(LoadMode.REPLACE, List.of(table(0, LOADED)));
         build(Integer.MAX_VALUE);
         write(largeRow());
         engine.maintenance().flush();
-        assertThat(engine.compaction().findWaste()).isPresent();
+        build(1);
+        assertThat(engine.maintenance().isEntityFilterDue()).isFalse();
         reopen();
+        assertBuiltWithoutFullScan();
+    }
+
+    @Test
+    void aCompactionDuringABuildCausesNoFullScan() throws IOException {
+        loadAndCompact();
+        write(newRow(), newRow(), newRow());
+        engine.maintenance().flush();
+        reopen();
+        build(2);
+        engine.compaction().compact(EngineCompaction.ANY_LEVEL, true);
+        assertBuiltWithoutFullScan();
+        assertThat(home).isDirectoryNotContaining("glob:**.tmp");
+        reopen();
+        assertBuiltWithoutFullScan();
+    }
+
+    @Test
+    void aCancelledBuildHoldsNoFiles() throws IOException {
+        publish(LoadMode.REPLACE, List.of(table(0, LOADED)));
+        build(1);
+        assertThat(home).isDirectoryContaining("glob:**.tmp");
+        publish(LoadMode.REPLACE, newFile());
+        assertThat(home).isDirectoryNotContaining("glob:**.tmp");
+    }
+
+    @Test
+    void aLearnerRollsBackWithoutAFullScan() throws IOException {
+        Path saved = loadAndCompact();
+        publish(LoadMode.REPLACE, newFile());
+        engine.maintenance().dropGeneration(0);
+        perform(Step.LEARN, saved, nowMs);
+        publish(LoadMode.ROLLBACK, List.of());
+        assertThat(engine.reader().get(key("100000", 0))).isNotNull();
+        assertBuiltWithoutFullScan();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"REPLACE", "MERGE"})
+    void manyKeptWritesDoNotMakeTheFilterWaitForMisses(LoadMode mode) throws IOException {
+        engine.writer().markHistory(1, ++nowMs, new HistoryMark(true, 1, 0, 0));
+        publish(LoadMode.REPLACE, List.of(table(0, LOADED)));
+        long asOfMs = nowMs;
+        RowChange kept = largeRow();
+        write(kept);
+        engine.writer().markHistory(engine.status().appliedDecree() + 1, ++nowMs, new HistoryMark(true, 0, 2, asOfMs));
+        publish(mode, List.of(table(0, LOADED)));
+        engine.maintenance().flush();
         build(Integer.MAX_VALUE);
         assertThat(falsePositives()).isLessThan(0.05);
-        assertHidesNothing("flushed");
+        assertThat(engine.reader().get(kept.key())).isNotNull();
+        assertHidesNothing(mode);
+    }
+
+    /** A step scans one entity. */
+    private void assertBuiltWithoutFullScan() {
+        for (int step = 0; step < LOADED / 10; step++) {
+            build(1);
+        }
+        assertThat(falsePositives()).isLessThan(0.05);
+        assertHidesNothing("built");
     }
 
     /** Returns the saved filter. */
@@ -314,7 +373,7 @@ final class EntityFilterTest {
             write(Stream.generate(this::newRow).limit(1_000).toArray(RowChange[]::new));
             build(Integer.MAX_VALUE);
             assertThat(factory.filterMemory().used()).isLessThan(entities * 3 / 2);
-            assertThat(falsePositives()).isLessThan(0.12);
+            assertThat(falsePositives()).isLessThan(0.05);
         }
         assertHidesNothing("writes");
     }

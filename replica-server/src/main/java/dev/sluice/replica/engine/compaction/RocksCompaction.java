@@ -68,11 +68,7 @@ public final class RocksCompaction implements EngineCompaction {
     @Override
     public Optional<String> findWaste() {
         generations.measureMetadata();
-        return parts.callOnCurrent(generations, "the engine's files cannot be examined", (open, current) -> {
-            // This periodic check is also where RocksDB's own compactions are noticed.
-            current.generation().filter().saveIfDue(current);
-            return open.waste().findWaste(current).or(open.database().unpartitioned()::findReasonToRewrite);
-        });
+        return parts.callOnCurrent(generations, "the engine's files cannot be examined", (open, current) -> open.waste().findWaste(current).or(open.database().unpartitioned()::findReasonToRewrite));
     }
 
     @Override

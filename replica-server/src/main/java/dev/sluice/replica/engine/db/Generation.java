@@ -124,6 +124,11 @@ public final class Generation {
         }
 
         @Override
+        public long version() throws RocksDBException {
+            return database.db().getLongProperty(handle, "rocksdb.current-super-version-number");
+        }
+
+        @Override
         public void flush() throws RocksDBException {
             database.flush();
         }
@@ -184,6 +189,13 @@ public final class Generation {
 
     public GenerationFilter filter() {
         return filter;
+    }
+
+    /** See {@link GenerationFilter#isDue}. Nothing is due once the generation is dropped or closed. */
+    public boolean isFilterDue() throws RocksDBException {
+        try (Pin<Family> pin = tryPin()) {
+            return pin != null && filter.isDue(pin.get());
+        }
     }
 
     public SavedFilter savedFilter() {

@@ -11,7 +11,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * A superset of the entities that were added to it. Nothing is ever removed. It consists of layers, each with 1 % false positives: runs of
+ * A superset of the entities that were added to it. Nothing is ever removed. It consists of layers, each with up to 1 % false positives: runs of
  * disjoint segments for sorted input, and plain Bloom filters for client writes. One thread at a time adds, and any thread reads.
  */
 final class EntitySet {
@@ -20,6 +20,9 @@ final class EntitySet {
     private static final int LAYERS_MAX = 24;
     private static final int WRITTEN_CAPACITY_MIN = 1024;
     private static final int WRITTEN_CAPACITY_MAX = 1 << 24;
+
+    /** The layers for writes are many, so each is filled only until it has 0.3 % false positives. */
+    private static final double WRITTEN_FILL = 0.75;
 
     // An entity takes 1.25 bytes. Allowing 1/16 of unused capacity and 1/8 of duplicates keeps it below 1.5.
     private static final int ENTITIES_PER_UNUSED = 16;
@@ -112,7 +115,7 @@ final class EntitySet {
             EntityBloom bloom = new EntityBloom(
                     (int) Math.min(WRITTEN_CAPACITY_MAX, Math.max(minimum, capacity / ENTITIES_PER_UNUSED)));
             written.add(bloom);
-            unusedCapacity = bloom.capacity();
+            unusedCapacity = (long) (bloom.capacity() * WRITTEN_FILL);
             if (!account(bloom, bloom.bytes())) {
                 return false;
             }

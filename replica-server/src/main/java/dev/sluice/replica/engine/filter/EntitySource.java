@@ -38,6 +38,9 @@ final class EntitySource {
 
     private final Deque<Path> files = new ArrayDeque<>();
     private final SavedFilter saved;
+    /** A compaction often follows a restart or a publish. Its output would take far longer to scan than its input. */
+    private final HeldFiles held;
+
     private final long savedBytesMax;
     private Set<String> savedFiles = Set.of();
 
@@ -79,12 +82,23 @@ final class EntitySource {
 
     EntitySource(boolean scansWholeFamily, SavedFilter saved, long savedBytesMax) {
         this.saved = saved;
+        held = new HeldFiles(saved::newTemporaryPath);
         this.savedBytesMax = savedBytesMax;
         phase = scansWholeFamily ? Phase.WHOLE_FAMILY : Phase.SAVED_FILTER;
     }
 
     Set<String> coveredFiles() {
         return coveredFiles;
+    }
+
+    /** Whether the generation has a saved filter, or a file with a stored filter. */
+    boolean hasFoundFilter() {
+        return hasReadFilter || !coveredFiles.isEmpty();
+    }
+
+    /** Any thread may call it. A step in progress may then fail. */
+    void close() {
+        held.close();
     }
 
     boolean isDone() {
@@ -155,10 +169,10 @@ final class EntitySource {
                     coveredFiles.add(file.fileName());
                 } else if (StoredEntityFilter.isIn(path)) {
                     coveredFiles.add(file.fileName());
-                    files.addFirst(path); // the last level first
+                    files.addFirst(held.hold(path)); // the last level first
                 } else {
                     unfilteredBytes += file.size();
-                    files.addLast(path);
+                    files.addLast(held.hold(path));
                 }
             } catch (IOException e) {
                 throw new ScanNeededException(path, e);
@@ -187,7 +201,7 @@ final class EntitySource {
             }
             return found;
         } catch (IOException | RocksDBException | UnsupportedTableLayoutException e) {
-            // Usually a compaction has deleted the file. Scrubs report corruption.
+            // Scrubs report corruption.
             throw new ScanNeededException(file, e);
         }
     }

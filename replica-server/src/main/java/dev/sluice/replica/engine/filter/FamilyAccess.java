@@ -15,6 +15,9 @@ public interface FamilyAccess {
 
     List<LiveFileMetaData> files() throws RocksDBException;
 
+    /** A number that changes whenever the files do. Does not block. */
+    long version() throws RocksDBException;
+
     boolean hasUnflushedRows() throws RocksDBException;
 
     /** Makes all writes durable. */

@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 public final class GenerationFilter {
     private static final Logger LOG = LoggerFactory.getLogger(GenerationFilter.class);
 
-    /** A scan of all rows is started only for a generation in which this many reads have found nothing. */
+    /** A scan of all rows waits until this many reads have found nothing, unless it completes a filter that is partly on disk. */
     static final int MISSES_BEFORE_SCAN = 1000;
 
     /** The filter is saved again once new files have this size plus twice its own, which bounds both its writes and a restart's scan. */
@@ -39,6 +39,9 @@ public final class GenerationFilter {
 
     private final String name;
     private final SavedFilter saved;
+    /** Keeps an older copy from replacing a newer one. */
+    private final Object saving = new Object();
+
     private final MemoryBudget memory;
     private final AtomicInteger misses = new AtomicInteger();
     private final View unfiltered = new View(null, 0);
@@ -62,6 +65,9 @@ public final class GenerationFilter {
         volatile Set<String> coveredFiles = Set.of();
 
         volatile boolean wasSaved;
+
+        /** The {@link FamilyAccess#version} for which a save was last considered. */
+        volatile long checkedVersion = -1;
 
         View(@Nullable EntitySet entities, long firstSequence) {
             this.entities = entities;
@@ -196,6 +202,7 @@ public final class GenerationFilter {
     private synchronized void cancel(@Nullable Build cancelled) {
         if (cancelled != null && cancelled.equals(build)) {
             cancelled.entities().release();
+            cancelled.source().close();
             build = null;
         }
     }
@@ -205,7 +212,12 @@ public final class GenerationFilter {
     }
 
     /** See {@link EngineMaintenance#isEntityFilterDue}. */
-    public synchronized boolean isDue() {
+    public boolean isDue(FamilyAccess family) throws RocksDBException {
+        View view = served;
+        return isBuildDue() || (view.entities != null && view.checkedVersion != family.version());
+    }
+
+    private synchronized boolean isBuildDue() {
         EntitySet entities = served.entities;
         boolean isWanted = entities == null
                 ? !needsScan || isInDemand()
@@ -215,6 +227,7 @@ public final class GenerationFilter {
 
     /** See {@link EngineMaintenance#buildEntityFilter}. */
     public boolean build(FamilyAccess family, BooleanSupplier isTimeUp) throws RocksDBException {
+        saveIfDue(family);
         Build running = startOrResume();
         if (running == null) {
             return false;
@@ -238,22 +251,35 @@ public final class GenerationFilter {
         } catch (EntitySource.ScanNeededException e) {
             LOG.debug("{}: only a scan can build the entity filter, because {}", name, e.getMessage());
             synchronized (this) {
-                needsScan = true;
+                if (running.equals(build)) {
+                    needsScan = true;
+                    if (source.hasFoundFilter()) {
+                        misses.set(MISSES_BEFORE_SCAN);
+                    }
+                }
             }
             return false;
         } finally {
             if (!isPaused) {
+                source.close(); // deletes files, so not under the lock that writes need
                 cancel(running);
             }
         }
     }
 
     /** Writes the {@link SavedFilter} if flushes, compactions or merges have added enough files. A failure is only logged. Blocks. */
-    public void saveIfDue(FamilyAccess family) {
-        View view = served;
-        if (view.entities == null) {
-            return;
+    public void saveIfDue(FamilyAccess family) throws RocksDBException {
+        synchronized (saving) {
+            View view = served;
+            long version = family.version();
+            if (view.entities != null && view.checkedVersion != version) {
+                view.checkedVersion = version;
+                saveIfOutdated(view, view.entities, family);
+            }
         }
+    }
+
+    private void saveIfOutdated(View view, EntitySet entities, FamilyAccess family) {
         try {
             // The files are listed first: a filter that is still served afterwards has all of their live rows.
             List<LiveFileMetaData> files = family.files();
@@ -263,10 +289,10 @@ public final class GenerationFilter {
                     .sum();
             EntitySet.Layers layers;
             synchronized (this) {
-                if (served != view || unsavedBytes < UNSAVED_BYTES_MIN + 2 * view.entities.bytes()) {
+                if (served != view || unsavedBytes < UNSAVED_BYTES_MIN + 2 * entities.bytes()) {
                     return;
                 }
-                layers = view.entities.layers();
+                layers = entities.layers();
             }
             Set<String> identities = new HashSet<>();
             for (LiveFileMetaData file : files) {
@@ -280,12 +306,12 @@ public final class GenerationFilter {
             view.coveredFiles = files.stream().map(LiveFileMetaData::fileName).collect(Collectors.toSet());
         } catch (IOException | RocksDBException e) {
             // Usually a compaction has just deleted a file. Writes and scrubs report a full or failing disk.
-            LOG.info("{}: the entity filter was not saved, and will be tried again: {}", name, e.toString());
+            LOG.info("{}: the entity filter was not saved, and will be tried again when the files change: {}", name, e.toString());
         }
     }
 
     private synchronized @Nullable Build startOrResume() {
-        if (build == null && arrivals == 0 && isDue()) {
+        if (build == null && arrivals == 0 && isBuildDue()) {
             needsScan |= served.entities != null;
             if (needsScan && !isInDemand()) {
                 serve(unfiltered); // memory is short, and too few reads miss to justify a scan

@@ -19,6 +19,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
@@ -41,6 +42,7 @@ public final class SavedFilter {
     private static final int LAYOUT = 1;
 
     private final Path path;
+    private final AtomicLong temporaryPaths = new AtomicLong();
     private boolean isDeleted;
 
     /** @param files see {@link #identify} */
@@ -77,6 +79,11 @@ public final class SavedFilter {
         }
     }
 
+    /** Returns an unused path beside the copy, which {@link #deleteAllExcept} deletes after a crash. */
+    Path newTemporaryPath() {
+        return Path.of(path + "." + temporaryPaths.incrementAndGet() + ".tmp");
+    }
+
     /** Also prevents later writes. */
     public synchronized void delete() {
         isDeleted = true;
@@ -90,6 +97,11 @@ public final class SavedFilter {
     /** Adds the copy to a new RocksDB checkpoint. No copy is written meanwhile: a newer one might lack rows that the checkpoint still has. */
     public synchronized void includeIn(Path checkpoint, Checkpointer checkpointer) throws RocksDBException {
         checkpointer.run();
+        linkInto(checkpoint);
+    }
+
+    /** Adds the copy to a RocksDB checkpoint, since whose creation the generation's rows have not changed. */
+    public synchronized void linkInto(Path checkpoint) {
         try {
             if (Files.exists(path)) {
                 Files.createLink(checkpoint.resolve(path.getFileName()), path);
@@ -104,7 +116,7 @@ public final class SavedFilter {
         if (isDeleted) {
             return;
         }
-        Path temporary = Path.of(path + ".tmp");
+        Path temporary = newTemporaryPath();
         try (FileOutputStream file = new FileOutputStream(temporary.toFile())) {
             CRC32C crc = new CRC32C();
             DataOutputStream out = new DataOutputStream(new CheckedOutputStream(new BufferedOutputStream(file), crc));

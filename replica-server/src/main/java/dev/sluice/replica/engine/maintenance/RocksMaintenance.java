@@ -168,6 +168,11 @@ public final class RocksMaintenance implements EngineMaintenance {
                         .current()
                         .savedFilter()
                         .includeIn(target, () -> checkpoint.createCheckpoint(target.toString()));
+                for (long id : generations.ids()) {
+                    if (id != generations.current().id()) { // for a rollback
+                        generations.require(id).savedFilter().linkInto(target);
+                    }
+                }
                 steps.reached(Step.CHECKPOINT_WRITTEN);
             } finally {
                 publishing.unlock();
@@ -217,7 +222,11 @@ public final class RocksMaintenance implements EngineMaintenance {
 
     @Override
     public boolean isEntityFilterDue() {
-        return generations.current().filter().isDue();
+        try {
+            return generations.current().isFilterDue();
+        } catch (RocksDBException e) {
+            throw parts.failure("the version of the engine's files cannot be read", e);
+        }
     }
 
     @Override
