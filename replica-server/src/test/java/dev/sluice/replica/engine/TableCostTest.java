@@ -11,6 +11,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import dev.sluice.testing.Effort;
+import dev.sluice.replica.engine.DigitTable.Names;
+import org.junit.jupiter.params.provider.MethodSource;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -29,6 +34,14 @@ import org.slf4j.LoggerFactory;
 final class TableCostTest {
     private static final Logger LOG = LoggerFactory.getLogger(TableCostTest.class);
     private static final int READS = 900;
+
+    /** These miss the target of 1.3. Only fewer restart points or larger blocks would help, and both slow down reads. */
+    private static final Map<DigitTable, Double> LARGER_TABLES = Map.of(
+            new DigitTable(86, Names.LONG, true), 1.35,
+            new DigitTable(150, Names.SHORT, false), 1.45,
+            new DigitTable(150, Names.SHORT, true), 1.4,
+            new DigitTable(150, Names.LONG, true), 1.5,
+            new DigitTable(300, Names.RANDOM, true), 1.35);
 
     private final RocksEngineFactory factory =
             new RocksEngineFactory(new EngineOptions(1 << 20, 1 << 20, 1 << 20, 2, 0));
@@ -60,6 +73,29 @@ final class TableCostTest {
         try (Engine engine = open(false)) {
             assertMissesAreCheap(engine, kind);
         }
+    }
+
+    @ParameterizedTest
+    @MethodSource("digitTables")
+    void oneDigitColumnsStaySmall(DigitTable table) throws IOException {
+        try (Engine engine = open(false)) {
+            List<Path> files = table.write(directory);
+            publish(engine, LoadMode.REPLACE, files);
+            engine.compaction().compact(EngineCompaction.ANY_LEVEL, true);
+            assertThat(growth(files, engine, table))
+                    .isNotEqualTo(1.0) // the files were rewritten
+                    .isLessThanOrEqualTo(LARGER_TABLES.getOrDefault(table, 1.3));
+        }
+    }
+
+    static Stream<DigitTable> digitTables() {
+        if (!Effort.isSoak()) {
+            return Stream.of(new DigitTable(300, Names.RANDOM, false), new DigitTable(86, Names.LONG, false));
+        }
+        return Stream.of(50, 86, 150, 300, 500, 1_000)
+                .flatMap(columns -> Stream.of(Names.values())
+                        .flatMap(names ->
+                                Stream.of(new DigitTable(columns, names, false), new DigitTable(columns, names, true))));
     }
 
     @Test
@@ -102,12 +138,16 @@ final class TableCostTest {
     }
 
     private static void assertAsSmallAs(List<Path> loaded, Engine engine, TableKind kind) {
+        assertThat(growth(loaded, engine, kind)).isBetween(0.8, 1.3);
+    }
+
+    private static double growth(List<Path> loaded, Engine engine, Object table) {
         double ratio = (double) engine.maintenance().storedFiles().stream()
                         .mapToLong(file -> file.path().toFile().length())
                         .sum()
                 / loaded.stream().mapToLong(file -> file.toFile().length()).sum();
-        LOG.info("{}: {} times the loaded bytes", kind, ratio);
-        assertThat(ratio).isBetween(0.8, 1.3);
+        LOG.info("{}: {} times the loaded bytes", table, ratio);
+        return ratio;
     }
 
     /** The missing keys lie between the loaded keys. */

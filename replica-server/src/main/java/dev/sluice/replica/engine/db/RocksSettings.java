@@ -40,14 +40,18 @@ public final class RocksSettings implements AutoCloseable {
     private static final int BLOOM_BITS_PER_KEY = 10;
     private static final int BLOCK_BYTES = 8 << 10;
 
-    /** Each restart point repeats a whole key. With 48, one-digit columns grow by up to 38 %; with 128, cached lookups take 30 % longer. */
+    /** Each restart point repeats a whole key. With 96, one-digit columns take 7 % less space, but cached lookups 15 % longer. */
     private static final int ROWS_PER_RESTART = 64;
 
     /**
      * The files of the last level store their field names once, in a dictionary of sampled blocks. It is not trained, because RocksDB's
-     * Java build would decode its entropy tables for every block.
+     * Java build would decode its entropy tables for every block. An entity may span two blocks, and three samples often miss some of its
+     * names, which can double the file.
      */
-    private static final int DICTIONARY_BYTES = 3 * BLOCK_BYTES;
+    private static final int DICTIONARY_BYTES = 6 * BLOCK_BYTES;
+
+    /** Saves about 3 % over level 1 on small columns. Levels 4 to 13 save no more. */
+    private static final int LAST_LEVEL_ZSTD_LEVEL = 3;
 
     private static final int METADATA_PARTITION_BYTES = 2 << 10;
     private static final int INDEX_ENTRIES_PER_RESTART = 8;
@@ -121,7 +125,7 @@ public final class RocksSettings implements AutoCloseable {
                 .setCompressionPerLevel(List.of(CompressionType.LZ4_COMPRESSION, CompressionType.ZSTD_COMPRESSION))
                 .setBottommostCompressionType(CompressionType.ZSTD_COMPRESSION)
                 .setBottommostCompressionOptions(own(new CompressionOptions())
-                        .setLevel(1)
+                        .setLevel(LAST_LEVEL_ZSTD_LEVEL)
                         .setMaxDictBytes(DICTIONARY_BYTES)
                         .setEnabled(true))
                 .setMaxWriteBufferNumber(WRITE_BUFFERS_PER_FAMILY_MAX)
