@@ -250,8 +250,8 @@ final class EntityFilterTest {
     }
 
     @Test
-    void aCancelledBuildHoldsNoFiles() throws IOException {
-        publish(LoadMode.REPLACE, List.of(table(0, LOADED)));
+    void aCancelledBuildHoldsNoFiles() {
+        publish(LoadMode.REPLACE, newFile());
         build(1);
         assertThat(home).isDirectoryContaining("glob:**.tmp");
         publish(LoadMode.REPLACE, newFile());

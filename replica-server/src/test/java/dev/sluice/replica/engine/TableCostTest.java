@@ -3,20 +3,19 @@ package dev.sluice.replica.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.common.data.StoredValue;
+import dev.sluice.replica.engine.DigitTable.Names;
 import dev.sluice.replica.engine.rocks.RocksEngineFactory;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
+import dev.sluice.testing.Effort;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
-import dev.sluice.testing.Effort;
-import dev.sluice.replica.engine.DigitTable.Names;
-import org.junit.jupiter.params.provider.MethodSource;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -25,6 +24,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -94,8 +94,8 @@ final class TableCostTest {
         }
         return Stream.of(50, 86, 150, 300, 500, 1_000)
                 .flatMap(columns -> Stream.of(Names.values())
-                        .flatMap(names ->
-                                Stream.of(new DigitTable(columns, names, false), new DigitTable(columns, names, true))));
+                        .flatMap(names -> Stream.of(
+                                new DigitTable(columns, names, false), new DigitTable(columns, names, true))));
     }
 
     @Test

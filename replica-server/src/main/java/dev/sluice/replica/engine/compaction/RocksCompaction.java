@@ -68,7 +68,11 @@ public final class RocksCompaction implements EngineCompaction {
     @Override
     public Optional<String> findWaste() {
         generations.measureMetadata();
-        return parts.callOnCurrent(generations, "the engine's files cannot be examined", (open, current) -> open.waste().findWaste(current).or(open.database().unpartitioned()::findReasonToRewrite));
+        return parts.callOnCurrent(
+                generations,
+                "the engine's files cannot be examined",
+                (open, current) ->
+                        open.waste().findWaste(current).or(open.database().unpartitioned()::findReasonToRewrite));
     }
 
     @Override

@@ -169,10 +169,10 @@ final class EntitySource {
                     coveredFiles.add(file.fileName());
                 } else if (StoredEntityFilter.isIn(path)) {
                     coveredFiles.add(file.fileName());
-                    files.addFirst(held.hold(path)); // the last level first
+                    files.addFirst(path); // the last level first
                 } else {
                     unfilteredBytes += file.size();
-                    files.addLast(held.hold(path));
+                    files.addLast(path);
                 }
             } catch (IOException e) {
                 throw new ScanNeededException(path, e);
@@ -180,6 +180,20 @@ final class EntitySource {
         }
         if (unfilteredBytes > QUICK_SCAN_BYTES_MAX + bytes / BYTES_PER_SCANNED_BYTE_MIN) {
             throw new ScanNeededException("files of " + unfilteredBytes + " bytes store no filter");
+        }
+        if (unfilteredBytes > 0) { // stored filters alone are read in moments
+            holdFiles();
+        }
+    }
+
+    private void holdFiles() throws ScanNeededException {
+        for (int left = files.size(); left > 0; left--) {
+            Path file = files.removeFirst();
+            try {
+                files.addLast(held.hold(file));
+            } catch (IOException e) {
+                throw new ScanNeededException(file, e);
+            }
         }
     }
 

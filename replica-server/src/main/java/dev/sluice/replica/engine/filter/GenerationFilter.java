@@ -306,7 +306,10 @@ public final class GenerationFilter {
             view.coveredFiles = files.stream().map(LiveFileMetaData::fileName).collect(Collectors.toSet());
         } catch (IOException | RocksDBException e) {
             // Usually a compaction has just deleted a file. Writes and scrubs report a full or failing disk.
-            LOG.info("{}: the entity filter was not saved, and will be tried again when the files change: {}", name, e.toString());
+            LOG.info(
+                    "{}: the entity filter was not saved, and will be tried again when the files change: {}",
+                    name,
+                    e.toString());
         }
     }
 
