@@ -241,7 +241,8 @@ final class EntityFilterTest {
         write(newRow(), newRow(), newRow());
         engine.maintenance().flush();
         reopen();
-        build(2);
+        build(1);
+        assertThat(falsePositives()).isOne();
         engine.compaction().compact(EngineCompaction.ANY_LEVEL, true);
         assertBuiltWithoutFullScan();
         assertThat(home).isDirectoryNotContaining("glob:**.tmp");
