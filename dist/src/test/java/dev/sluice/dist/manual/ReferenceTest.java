@@ -76,7 +76,7 @@ final class ReferenceTest {
             "bulk_load_link_local_files", "[hard links](load-tuning.md#hard-links)",
             "bulk_load_transfer", "[relay](load-tuning.md#relay)",
             "args", "[store arguments](block-stores.md)",
-            "write_timeout_ms", "[timeouts](../redis.md#timeouts-and-resends)");
+            "write_timeout_ms", "[timeouts](redis-gateway.md#timeouts-and-resends)");
 
     private static Onebox onebox;
     private static SluiceClient client;

@@ -300,7 +300,8 @@ public final class AppEnvs {
                         .withSample("86400")
                         .doc(
                                 "How long replicas keep client writes, for loads with --as-of and rollbacks with --keep-writes. They record"
-                                        + " writes once this is set, or from the first Redis write or load with --as-of. Default: 604800."));
+                                        + " writes once this is set. Without it, the first Redis write, entity delete or load with --as-of starts"
+ + " a history of 604800 seconds."));
         rules.put(
                 LoadEnvs.MIN_COLUMN_PERCENT,
                 integer(0, 100)
