@@ -120,7 +120,8 @@ final class ReferenceTest {
                 "Commands of bin/sluice",
                 "Every command accepts `--help`. The shell's commands, such as `sluice ls`, have [their own page](shell.md).\n"
                         + "An argument `@FILE` stands for the words in `FILE`, unless it is itself a file's name. `--option=@text` is never expanded.");
-        page.markdown("```text\n" + String.join("\n", root.usageMessage().footer()).strip() + "\n```");
+        page.markdown(
+                "```text\n" + String.join("\n", root.usageMessage().footer()).strip() + "\n```");
         new CommandSections(page).addSubcommands(root, 2);
         page.check("commands.md");
     }

@@ -301,7 +301,7 @@ public final class AppEnvs {
                         .doc(
                                 "How long replicas keep client writes, for loads with --as-of and rollbacks with --keep-writes. They record"
                                         + " writes once this is set. Without it, the first Redis write, entity delete or load with --as-of starts"
- + " a history of 604800 seconds."));
+                                        + " a history of 604800 seconds."));
         rules.put(
                 LoadEnvs.MIN_COLUMN_PERCENT,
                 integer(0, 100)
