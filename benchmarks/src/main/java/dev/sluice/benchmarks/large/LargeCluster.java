@@ -13,6 +13,7 @@ import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.OneboxProcesses;
 import dev.sluice.dist.onebox.Readiness;
+import dev.sluice.wire.admin.NodeStatus;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Files;
@@ -177,6 +178,10 @@ final class LargeCluster implements AutoCloseable {
     double rebuildServer() throws IOException, StoppedException {
         bench.progress("rebuilding a server");
         stopServer(0);
+        // Until the meta server has noticed the stop, the cluster looks healthy without a rebuild.
+        while (client.admin().listNodes().get(layout.replicaServers().get(0)) == NodeStatus.NS_ALIVE) {
+            bench.stop().sleep(100);
+        }
         new LocalFileSystem().deleteTree(files());
         Files.createFile(Files.createDirectories(files()).resolve("confirm-replacement"));
         long start = System.nanoTime();

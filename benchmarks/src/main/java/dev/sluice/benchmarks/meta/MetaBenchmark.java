@@ -7,6 +7,7 @@ import dev.sluice.common.Ballot;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.file.LocalFileSystem;
+import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.dist.logging.Logging;
 import dev.sluice.meta.image.Image;
 import dev.sluice.meta.image.ImageStore;
@@ -14,6 +15,7 @@ import dev.sluice.meta.journal.RatisOptions;
 import dev.sluice.meta.state.AppRecord.AppCreated;
 import dev.sluice.meta.state.AppRecord.AppEnvsChanged;
 import dev.sluice.meta.state.ClusterRecord.ClusterCreated;
+import dev.sluice.meta.state.ClusterRecord.FormatRaised;
 import dev.sluice.meta.state.Configuration;
 import dev.sluice.meta.state.FunctionLevel;
 import dev.sluice.meta.state.MetaRecord;
@@ -113,6 +115,7 @@ public final class MetaBenchmark implements Callable<Integer> {
     private static List<MetaRecord> records(int count) {
         List<MetaRecord> records = new ArrayList<>();
         records.add(new ClusterCreated("benchmark", 1, FunctionLevel.STEADY));
+        records.add(new FormatRaised(FormatVersions.NEWEST));
         records.add(new AppCreated(1, "orders", "pegasus", count, 3, Collections.emptySortedMap(), true, false, 1));
         List<Configuration> next = new ArrayList<>();
         for (int index = 0; index < count; index++) {
