@@ -2,6 +2,7 @@ package dev.sluice.integration.load;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.sluice.client.AdminClient;
 import dev.sluice.client.LoadStatus;
@@ -13,6 +14,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -53,6 +55,20 @@ final class PublishGateTest {
     @AfterAll
     static void stopCluster() {
         cluster.close();
+    }
+
+    @Test
+    void guardedWritesDoNotHideTheSizeWarning() throws Exception {
+        cluster.create("written", 2);
+        load(0, "written", 100, "-m replace -w");
+        shell(0, "del_entity --app written ada");
+        await().untilAsserted(() ->
+                assertThat(load(1, "written", 49, "-m replace --dry-run")).contains("--discard-writes"));
+
+        for (String option : List.of("--discard-writes", "--as-of " + Instant.now())) {
+            assertThat(load(0, "written", 49, "-m replace --dry-run " + option))
+                    .contains("would refuse its set: it has 49 rows");
+        }
     }
 
     @Test

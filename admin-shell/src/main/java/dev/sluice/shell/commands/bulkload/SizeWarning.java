@@ -23,7 +23,8 @@ record SizeWarning(Optional<String> ifUnguarded, Optional<String> ofColumns) {
     /** Must be called before the start, because a running load refuses a dry run. */
     static SizeWarning find(ShellSession session, LoadSource source, LoadConditions guard) {
         session.interruption().reset();
-        SizeWarning warning = ask(session, source, guard);
+        // Only the size matters here. The load itself decides what happens to clients' writes.
+        SizeWarning warning = ask(session, source, guard.withDiscardedWrites());
         requireNotInterrupted(session);
         return warning;
     }
