@@ -33,6 +33,7 @@ final class ManualTest {
     private static final Pattern CLASS = Pattern.compile("`([A-Z][A-Z0-9]*[a-z]\\w*)`");
     private static final Pattern LINK = Pattern.compile("]\\(([^)]+)\\)");
     private static final Pattern NAMED_PAGE = Pattern.compile("(?:'([^'\\n]+)' in )?docs/([a-z/-]+\\.md)");
+    private static final Pattern UNWRAPPABLE = Pattern.compile("\\|.*|\\S*(`[^`]*`|\\[[^]]*])\\S*");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)$");
 
     @Test
@@ -76,12 +77,7 @@ final class ManualTest {
 
     @Test
     void linksResolve() throws IOException {
-        List<Path> pages = new ArrayList<>(List.of(
-                PROJECT.resolve("README.md"), PROJECT.resolve("CONTRIBUTING.md"), PROJECT.resolve("CHANGELOG.md")));
-        try (var files = Files.walk(MANUAL)) {
-            files.filter(file -> file.toString().endsWith(".md")).forEach(pages::add);
-        }
-        for (Path page : pages) {
+        for (Path page : pages()) {
             for (String link : all(LINK, Files.readString(page))) {
                 if (link.contains("://")) {
                     continue;
@@ -102,6 +98,23 @@ final class ManualTest {
                         .isIn(PACKAGED);
                 if (parts.length == 2) {
                     assertThat(anchors(target)).as("%s: %s", page, link).contains(parts[1]);
+                }
+            }
+        }
+    }
+
+    /** Tables cannot be wrapped, nor can a link or a code span that fills its line. */
+    @Test
+    void proseIsWrappedAndCodeBlocksHaveALanguage() throws IOException {
+        for (Path page : pages()) {
+            boolean isCode = false;
+            for (String line : Files.readAllLines(page)) {
+                String text = line.strip();
+                if (text.startsWith("```")) {
+                    isCode = !isCode;
+                    assertThat(text).as("%s: the fence of a code block", page).matches(isCode ? "```\\w+" : "```");
+                } else if (!isCode && !UNWRAPPABLE.matcher(text).matches()) {
+                    assertThat(line).as("%s", page).hasSizeLessThanOrEqualTo(120);
                 }
             }
         }
@@ -144,6 +157,15 @@ final class ManualTest {
                         .replaceAll("[^\\w -]", "")
                         .replace(' ', '-'))
                 .toList();
+    }
+
+    private static List<Path> pages() throws IOException {
+        List<Path> pages = new ArrayList<>(List.of(
+                PROJECT.resolve("README.md"), PROJECT.resolve("CONTRIBUTING.md"), PROJECT.resolve("CHANGELOG.md")));
+        try (var files = Files.walk(MANUAL)) {
+            files.filter(file -> file.toString().endsWith(".md")).forEach(pages::add);
+        }
+        return pages;
     }
 
     private static String page(String name) throws IOException {
