@@ -8,13 +8,14 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.ReadTier;
+import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 
 /**
  * Reads small entities from the memtables and the block cache, for threads that must not wait for the disk. It takes no
- * snapshot, which would need RocksDB's mutex: an iterator already sees one point in time.
+ * snapshot, which would need RocksDB's mutex.
  */
 public final class CachedEntities {
     /** Larger entities take longer to read than to hand to another thread. */
@@ -43,6 +44,8 @@ public final class CachedEntities {
     }
 
     private static @Nullable SortedMap<byte[], byte[]> tryRead(Family family, byte[] prefix) {
+        RocksDB db = family.database().db();
+        long sequence = db.getLatestSequenceNumber();
         try (Slice end = new Slice(StoredKey.after(prefix));
                 ReadOptions options = new ReadOptions()
                         .setReadTier(ReadTier.BLOCK_CACHE_TIER)
@@ -50,7 +53,12 @@ public final class CachedEntities {
                         .setMaxSkippableInternalKeys(SKIPPED_ROWS_MAX)
                         // The last reader of a compacted file would otherwise delete it on this thread.
                         .setBackgroundPurgeOnIteratorCleanup(true);
-                RocksIterator row = family.database().db().newIterator(family.handle(), options)) {
+                RocksIterator row = db.newIterator(family.handle(), options)) {
+            // An iterator takes its files before its sequence number. It would miss an ingest in between, but see
+            // the writes after that ingest.
+            if (db.getLatestSequenceNumber() != sequence) {
+                return null;
+            }
             SortedMap<byte[], byte[]> rows = new TreeMap<>(Arrays::compareUnsigned);
             long bytes = 0;
             for (row.seek(prefix); row.isValid(); row.next()) {
