@@ -256,7 +256,32 @@ final class EntityFilterTest {
         build(1);
         assertThat(home).isDirectoryContaining("glob:**.tmp");
         publish(LoadMode.REPLACE, newFile());
+        assertThat(home).as("the write path deletes nothing").isDirectoryContaining("glob:**.tmp");
+        build(Integer.MAX_VALUE);
         assertThat(home).isDirectoryNotContaining("glob:**.tmp");
+
+        publish(LoadMode.REPLACE, newFile());
+        build(1);
+        assertThat(home).isDirectoryContaining("glob:**.tmp");
+        closeEngine();
+        assertThat(home).isDirectoryNotContaining("glob:**.tmp");
+        open();
+    }
+
+    @Test
+    void aBuildReleasesFilesWithStoredFiltersBeforeItScans() throws IOException {
+        Path large = table(0, LOADED);
+        long bytes = Files.size(large);
+        publish(LoadMode.REPLACE, List.of(large));
+        publish(LoadMode.MERGE, newFile());
+        build(1);
+        assertThat(home).isDirectoryContaining(file -> isHeld(file, bytes));
+        build(1);
+        assertThat(home).isDirectoryContaining("glob:**.tmp").isDirectoryNotContaining(file -> isHeld(file, bytes));
+    }
+
+    private static boolean isHeld(Path file, long bytes) {
+        return file.toString().endsWith(".tmp") && file.toFile().length() == bytes;
     }
 
     @Test

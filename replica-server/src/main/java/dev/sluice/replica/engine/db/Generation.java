@@ -226,6 +226,7 @@ public final class Generation {
     /** Rejects new pins. */
     void close() {
         filter.setEnabled(false);
+        filter.closeCancelledBuilds();
         family.close();
     }
 

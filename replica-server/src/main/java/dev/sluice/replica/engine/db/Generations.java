@@ -156,6 +156,15 @@ public final class Generations {
         }
     }
 
+    public boolean hasCancelledFilterBuilds() {
+        return published.values().stream().anyMatch(each -> each.filter().hasCancelledBuilds());
+    }
+
+    /** Deletes files, and so blocks. */
+    public void closeCancelledFilterBuilds() {
+        published.values().forEach(each -> each.filter().closeCancelledBuilds());
+    }
+
     /** See {@link Family#enableCompactions}. */
     public void enableCompactions() throws RocksDBException {
         try (Pin<Family> pin = current.tryPin()) {

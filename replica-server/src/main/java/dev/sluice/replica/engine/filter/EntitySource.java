@@ -203,7 +203,7 @@ final class EntitySource {
         try (SstFileReader reader = new SstFileReader(family.uncachedFileOptions())) {
             Optional<StoredEntityFilter> stored = StoredEntityFilter.read(file);
             if (stored.isPresent()) {
-                files.removeFirst();
+                held.release(files.removeFirst());
                 hasReadFilter = true;
                 return stored.get().segments();
             }
@@ -211,7 +211,7 @@ final class EntitySource {
             List<EntitySegment> found = scan(target).next(reader, isTimeUp);
             if (scan(target).isDone()) {
                 scan = null;
-                files.removeFirst();
+                held.release(files.removeFirst());
             }
             return found;
         } catch (IOException | RocksDBException | UnsupportedTableLayoutException e) {

@@ -9,7 +9,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
@@ -42,6 +44,7 @@ public final class GenerationFilter {
     /** Keeps an older copy from replacing a newer one. */
     private final Object saving = new Object();
 
+    private final Queue<EntitySource> cancelledSources = new ConcurrentLinkedQueue<>();
     private final MemoryBudget memory;
     private final AtomicInteger misses = new AtomicInteger();
     private final View unfiltered = new View(null, 0);
@@ -202,8 +205,20 @@ public final class GenerationFilter {
     private synchronized void cancel(@Nullable Build cancelled) {
         if (cancelled != null && cancelled.equals(build)) {
             cancelled.entities().release();
-            cancelled.source().close();
+            cancelledSources.add(cancelled.source());
             build = null;
+        }
+    }
+
+    public boolean hasCancelledBuilds() {
+        return !cancelledSources.isEmpty();
+    }
+
+    /** Deletes the files that cancelled builds hold. Blocks, so the writes that cancel a build leave this to others. */
+    public void closeCancelledBuilds() {
+        for (EntitySource source : List.copyOf(cancelledSources)) {
+            source.close();
+            cancelledSources.remove(source);
         }
     }
 
@@ -263,6 +278,7 @@ public final class GenerationFilter {
             if (!isPaused) {
                 source.close(); // deletes files, so not under the lock that writes need
                 cancel(running);
+                closeCancelledBuilds();
             }
         }
     }

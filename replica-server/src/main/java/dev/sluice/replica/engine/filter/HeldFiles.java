@@ -31,15 +31,19 @@ final class HeldFiles {
         return link;
     }
 
-    synchronized void close() {
-        isClosed = true;
-        for (Path link : links) {
+    /** Ignores a path that is not one of the links. */
+    synchronized void release(Path link) {
+        if (links.remove(link)) {
             try {
                 Files.deleteIfExists(link);
             } catch (IOException e) {
                 LOG.warn("{} cannot be deleted, and stays until the next restart: {}", link, e.toString());
             }
         }
-        links.clear();
+    }
+
+    synchronized void close() {
+        isClosed = true;
+        List.copyOf(links).forEach(this::release);
     }
 }

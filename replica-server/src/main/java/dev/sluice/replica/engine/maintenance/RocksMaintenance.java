@@ -223,7 +223,8 @@ public final class RocksMaintenance implements EngineMaintenance {
     @Override
     public boolean isEntityFilterDue() {
         try {
-            return generations.current().isFilterDue();
+            return generations.hasCancelledFilterBuilds()
+                    || generations.current().isFilterDue();
         } catch (RocksDBException e) {
             throw parts.failure("the version of the engine's files cannot be read", e);
         }
@@ -231,6 +232,7 @@ public final class RocksMaintenance implements EngineMaintenance {
 
     @Override
     public boolean buildEntityFilter(BooleanSupplier isTimeUp) {
+        generations.closeCancelledFilterBuilds();
         return parts.callOnCurrent(
                 generations,
                 "the entity filter cannot be built",
