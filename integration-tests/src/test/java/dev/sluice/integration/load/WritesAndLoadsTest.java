@@ -150,6 +150,42 @@ class WritesAndLoadsTest extends LoadCommandFixture {
         assertThat(restore(other)).contains("it undid an unknown number of writes");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"--mode=replace", "--mode=merge"})
+    void writesFromAnotherCheckpointMakeTheLossUnknown(String mode) throws IOException {
+        loadTable("monday", REPLACE, now()).exits(0);
+        redis.call("HSET", "1", "day", "written");
+        String written = checkpoint(app);
+        loadTable("tuesday", REPLACE, "--discard-writes").exits(0);
+        String unwritten = checkpoint(app);
+        run(onebox, written, "--app=" + app, "--root=" + root(), mode, now()).exits(0);
+
+        assertThat(restore(unwritten)).contains("it undid an unknown number of writes");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRollbackPastAnotherCheckpointGivesNoCount(boolean writesAgain) throws IOException {
+        loadTable("monday", REPLACE, now()).exits(0);
+        String unwritten = checkpoint(app);
+        redis.call("HSET", "1", "day", "written");
+        String written = checkpoint(app);
+        shell(0, "set_app_envs --app " + app + " replica.bulk_load_generations_kept 3");
+        long target = run(onebox, unwritten, "--app=" + app, "--root=" + root(), REPLACE, "--discard-writes")
+                .exits(0)
+                .loadId();
+        restore(written);
+        loadTable("tuesday", REPLACE, now()).exits(0);
+        if (writesAgain) {
+            redis.call("HSET", "2", "day", "written");
+        }
+
+        shell(0, "rollback_bulk_load -w --hide-writes -a " + app + " -g " + target);
+        assertThat(shell(0, "query_bulk_load_status -a " + app))
+                .contains("the restored generation lacks")
+                .doesNotContain("at most");
+    }
+
     private String checkpoint(String name) {
         shell(0, "checkpoint_app " + name + " --watch --to " + directory.resolve("backups"));
         return client.admin().checkpoints().query(name).orElseThrow().place();

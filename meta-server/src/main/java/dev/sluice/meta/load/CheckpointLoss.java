@@ -2,6 +2,7 @@ package dev.sluice.meta.load;
 
 import dev.sluice.meta.state.LoadHistory;
 import dev.sluice.meta.state.RecordedLoad;
+import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.internal.WriteTally;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -36,7 +37,9 @@ public record CheckpointLoss(Precision precision, long writes, Optional<Long> me
         if (replaced == null) {
             return UNKNOWN;
         }
-        if (saved != null && descendsFrom(saved, replaced.getGeneration(), history)) {
+        if (saved != null
+                && !mayHaveMergedCheckpoint(history, saved.epoch())
+                && descendsFrom(saved, replaced.getGeneration(), history)) {
             WriteTally contained = saved.tally();
             boolean isSameGeneration = replaced.getGeneration() == contained.getGeneration();
             long writes = replaced.getWrites() - contained.getWrites();
@@ -58,6 +61,7 @@ public record CheckpointLoss(Precision precision, long writes, Optional<Long> me
     /**
      * Subtracting tallies is right only if the generation has every write of the checkpoint. That holds for the
      * checkpoint's own generation, and passes from there through each later {@code replace} with an as-of time.
+     * A load of a checkpoint ends the chain, because its writes are in no tally.
      */
     private static boolean descendsFrom(Saved saved, long generation, LoadHistory history) {
         if (generation == saved.tally().getGeneration()) {
@@ -65,20 +69,28 @@ public record CheckpointLoss(Precision precision, long writes, Optional<Long> me
         }
         // Epochs and load ids come from one clock.
         return generation > saved.epoch()
-                && history.hasAllLoadsSince(saved.epoch())
                 && history.find(generation)
-                        .filter(load -> load.origin().hasAsOf())
+                        .filter(load ->
+                                load.origin().hasAsOf() && !load.origin().readsCheckpoint())
                         .isPresent()
                 && descendsFrom(saved, history.generationBefore(generation), history);
     }
 
+    private static boolean mayHaveMergedCheckpoint(LoadHistory history, long sinceEpoch) {
+        return !history.hasAllLoadsSince(sinceEpoch)
+                || history.loads().stream()
+                        .filter(load -> load.hasSucceeded() && Math.max(load.loadId(), load.endedAtMs()) > sinceEpoch)
+                        .anyMatch(load -> load.mode() != LoadMode.REPLACE.getValue()
+                                && load.origin().isOfCheckpoint());
+    }
+
     /** Writes that came with another checkpoint or app are loaded rows to the replicas, and so are in no tally. */
-    private static boolean mayHaveImportedWrites(LoadHistory history, long loadId) {
+    static boolean mayHaveImportedWrites(LoadHistory history, long exceptLoadId) {
         return history.succession() != null
                 || !history.hasAllLoadsSince(0)
                 || history.loads().stream()
                         .filter(RecordedLoad::hasSucceeded)
-                        .anyMatch(
-                                load -> load.loadId() < loadId && load.origin().readsCheckpoint());
+                        .anyMatch(load ->
+                                load.loadId() != exceptLoadId && load.origin().readsCheckpoint());
     }
 }

@@ -79,7 +79,8 @@ final class WriteReports {
         }
         // Replicas treat restored client writes as loaded rows, and so do not count them.
         boolean isIncomplete = outcomes.stream().anyMatch(WriteOutcome::isIsCountIncomplete)
-                || history.servedRestoredWritesBefore(plan.loadId());
+                || history.servedRestoredWritesBefore(plan.loadId())
+                || (plan.isRollback() && hasRestoredWritesSince(history, plan.rollbackTo()));
         String writes = isIncomplete ? "client writes" : countWrites(dropped);
         boolean drops = !keeps && plan.mode() != LoadMode.BEHIND.getValue() && (dropped > 0 || isIncomplete);
         String text;
@@ -93,7 +94,7 @@ final class WriteReports {
             text = "may have overwritten " + (isIncomplete ? "" : "any of ") + writes + ", because it has no --as-of";
         } else if (plan.isRollback() && isFromCheckpoint(history, plan.rollbackTo())) {
             // The count includes the writes that the target has from its checkpoint.
-            boolean isBound = !isIncomplete && !isFromCheckpoint(history, history.generationBefore(plan.loadId()));
+            boolean isBound = !isIncomplete && !CheckpointLoss.mayHaveImportedWrites(history, plan.rollbackTo());
             text = "discarded the client writes that the restored generation lacks"
                     + (isBound ? ": at most " + writes : "");
         } else {
@@ -101,6 +102,14 @@ final class WriteReports {
         }
         details.setWrites("the " + (plan.isRollback() ? "rollback " : "load ") + text + describeMerges("", mergedRows))
                 .setDropsRows(drops || mergedRows > 0);
+    }
+
+    /** A rollback loses such writes even if a later export has absorbed them. */
+    private static boolean hasRestoredWritesSince(LoadHistory history, long generation) {
+        return history.loads().stream()
+                .anyMatch(load -> load.hasSucceeded()
+                        && load.loadId() > generation
+                        && load.origin().hasGuardedWrites());
     }
 
     private static boolean isFromCheckpoint(LoadHistory history, long generation) {
