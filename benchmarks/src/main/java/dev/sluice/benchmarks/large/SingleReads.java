@@ -39,7 +39,8 @@ final class SingleReads implements AutoCloseable {
     void warmUp(Workbench bench) throws StoppedException {
         for (int i = 0; i < WARM_UP_READS; i++) {
             bench.stop().throwIfStopped();
-            int entity = i / 1_000 % 3 == 0 ? 0 : random.nextInt(data.count());
+            // After many misses, a replica needs hundreds of cached reads before it tries its cache first again.
+            int entity = i / 10_000 % 2 == 0 ? 0 : random.nextInt(data.count());
             (i % 3 == 0 ? Selection.ALL : Selection.ONE).read(clients.get(i % CONNECTIONS), data, entity);
         }
     }
