@@ -45,7 +45,10 @@ public final class WriteLedger implements ServingPeriods {
         return stored.withOpen(stored.open().plus(writesSinceStored(stored.open(), engine)));
     }
 
-    /** Only marks and publishes store the ledger. A write just updates the engine's counter and its last write times. */
+    /**
+     * Only publishes and history marks, which start, stop, trim or pin the history, store the ledger. A write just
+     * updates the engine's counter and its last write times.
+     */
     private static Changes writesSinceStored(Period open, HistoryStatus engine) {
         long storedRows = open.changes().writes() + open.changes().mergedRows();
         long lastWriteMs = engine.lastWriteMs();

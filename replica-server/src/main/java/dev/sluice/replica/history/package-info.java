@@ -39,6 +39,9 @@
  * 04:00 to 06:00  Ada is deleted  -              APPLIED        -
  * </pre>
  *
+ * A dash means that the generation never received the write. The fate {@code DISCARDED} comes from a {@code replace}
+ * without an as-of time.
+ *
  * <h2>What a first reading can skip</h2>
  *
  * The classes named {@code Entity…} replay the deletes and expiries of whole entities. Those named {@code Format10…}
