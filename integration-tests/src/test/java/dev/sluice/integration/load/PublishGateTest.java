@@ -59,14 +59,14 @@ final class PublishGateTest {
 
     @Test
     void guardedWritesDoNotHideTheSizeWarning() throws Exception {
-        cluster.create("written", 2);
-        load(0, "written", 100, "-m replace -w");
-        shell(0, "del_entity --app written ada");
+        cluster.create("warned", 2);
+        load(0, "warned", 100, "-m replace -w");
+        shell(0, "del_entity --app warned ada");
         await().untilAsserted(() ->
-                assertThat(load(1, "written", 49, "-m replace --dry-run")).contains("--discard-writes"));
+                assertThat(load(1, "warned", 49, "-m replace --dry-run")).contains("--discard-writes"));
 
         for (String option : List.of("--discard-writes", "--as-of " + Instant.now())) {
-            assertThat(load(0, "written", 49, "-m replace --dry-run " + option))
+            assertThat(load(0, "warned", 49, "-m replace --dry-run " + option))
                     .contains("would refuse its set: it has 49 rows");
         }
     }
