@@ -47,7 +47,7 @@ final class Connection extends ChannelInboundHandlerAdapter
     private static final long FIRST_READ_BYTES = 1 << 20;
 
     /** When input arrived: by {@link #waitedMs}, and for the {@link WriteDeadline}. */
-    private record Arrival(long forReads, long forWrites) {}
+    private record Arrival(long forReads, WriteDeadline.Arrival forWrites) {}
 
     private record Pending(Step step, long bytes, Arrival arrival) {}
 
@@ -90,7 +90,7 @@ final class Connection extends ChannelInboundHandlerAdapter
      */
     private long waitedMs;
 
-    private Arrival parsedArrival = new Arrival(0, 0);
+    private Arrival parsedArrival = new Arrival(0, new WriteDeadline.Arrival(0, 0));
     private boolean wasAuthenticated;
     private boolean isAborted;
     private boolean isAdvancing;
@@ -180,7 +180,7 @@ final class Connection extends ChannelInboundHandlerAdapter
         boolean wasAbandoned = deadline.isAbandoned();
         long nowMs = worker.loop.nowMs();
         deadline.onClosed(nowMs);
-        if (!wasAbandoned && deadline.isAbandoned() && deadline.hasIncrement() && !pending.isEmpty() && !isAborted) {
+        if (!wasAbandoned && deadline.isAbandoned() && deadline.hasUnrepeatable() && !pending.isEmpty() && !isAborted) {
             worker.resendWarning.onDisconnect(
                     toString(), deadline.sinceLastWriteMs(nowMs), deadline.timeoutMs(), nowMs);
         }
@@ -213,7 +213,11 @@ final class Connection extends ChannelInboundHandlerAdapter
     public boolean onRequest(byte[][] arguments, long bytes) {
         worker.metrics.commands.increment();
         long queuedBefore = session.queuedBytes();
+        boolean mayLead = pending.isEmpty() && !session.isInTransaction();
         Step step = session.accept(arguments, bytes);
+        if (mayLead && session.isInTransaction()) {
+            deadline.onLeadingMulti();
+        }
         if (session.speaksHttp()) {
             // A web page or a forged request could otherwise run the commands in its body.
             worker.metrics.protocolErrors.increment();
@@ -229,7 +233,7 @@ final class Connection extends ChannelInboundHandlerAdapter
             stepBytes += write.extraBytes();
             pendingWrites++;
             unstartedWrites++;
-            deadline.onWrite(write.increments(), worker.loop.nowMs());
+            deadline.onWrite(write.isUnrepeatable(), worker.loop.nowMs());
         }
         enqueue(step, stepBytes);
         noteAuthentication();
@@ -422,7 +426,7 @@ final class Connection extends ChannelInboundHandlerAdapter
         WriteRound round = new WriteRound(
                 worker, session, deadline, flow.limits().replyBytes(), () -> runOrClose(this::onRoundProgress));
         long nowMs = worker.loop.nowMs();
-        long arrival = pending.element().arrival().forWrites();
+        WriteDeadline.Arrival arrival = pending.element().arrival().forWrites();
         boolean isInTime = deadline.mayStartWrite(arrival, nowMs);
         for (Pending next : pending) {
             if (round.steps() == unstartedWrites

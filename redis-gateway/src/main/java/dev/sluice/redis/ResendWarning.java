@@ -19,8 +19,9 @@ final class ResendWarning {
             suppressed++;
             return;
         }
-        log.accept("The client closed " + connection + " during an increment, after waiting " + waitedMs
-                + " ms. If it resends the increment, the increment may count twice. Set write_timeout_ms, now "
+        log.accept("The client closed " + connection + " during an increment or a conditional write, after waiting "
+                + waitedMs
+                + " ms. If it resends the write, an increment may count twice. Set write_timeout_ms, now "
                 + timeoutMs
                 + " for this client, at least 300 ms below the client's timeout (700 for redis-rb), or raise the client's timeout"
                 + (suppressed == 0 ? "" : "; " + suppressed + " more such disconnects since the last warning"));

@@ -9,6 +9,9 @@ import java.util.function.Supplier;
  *
  * <p>The timeout counts from a command's arrival. Most clients restart their timer with each reply, so the wait for a reply
  * extends the deadline of the later commands. For a client that does not resend, so does all progress of the cluster.
+ *
+ * <p>Stricter rules apply to a pipeline with an <i>unrepeatable</i> write, such as an increment. Its first such write may be parsed late, so
+ * the time is always counted by both sets of rules.
  */
 final class WriteDeadline {
     /** The period of {@link #onTick}. */
@@ -35,10 +38,13 @@ final class WriteDeadline {
     /** Less input than this arrives in one piece. */
     private static final int SEGMENT_BYTES = 1_000;
 
+    /** When input arrived, on each {@link Timer}. */
+    record Arrival(long lenientMs, long strictMs) {}
+
     private final int configuredMs;
     private final Supplier<ClientLibrary> library;
-    private long extensionMs;
-    private long silentSinceMs;
+    private final Timer lenient = new Timer(false);
+    private final Timer strict = new Timer(true);
     private long throttledUntilMs = Long.MIN_VALUE;
     private long lastWriteMs;
     private long inputBytes;
@@ -46,7 +52,7 @@ final class WriteDeadline {
     private long bytesSent;
     private int quietTicks;
     private boolean hasWrite;
-    private boolean hasIncrement;
+    private boolean hasUnrepeatable;
     private boolean isClosed;
     private boolean isAbandoned;
 
@@ -56,34 +62,22 @@ final class WriteDeadline {
         this.library = library;
     }
 
+    private Timer timer() {
+        return hasUnrepeatable ? strict : lenient;
+    }
+
     int timeoutMs() {
-        return configuredMs > 0 ? configuredMs : library.get().writeTimeoutMs();
+        return timer().timeoutMs();
     }
 
     /** Whether commands may take any time while the cluster makes progress with them. */
     boolean limitsOnlyStalls() {
-        return switch (library.get()) {
-            case PATIENT -> true;
-            // A configured timeout suggests that the application has set socket_timeout, with which it resends.
-            case REDIS_PY_7 -> configuredMs == 0 || !hasIncrement;
-            // If it resends, it first closes the connection, which stops its writes. Only increments would count twice.
-            case UNKNOWN -> configuredMs == 0 && !hasIncrement;
-            case REDIS_PY, GO_REDIS, JEDIS, REDIS_RB -> false;
-        };
+        return timer().limitsOnlyStalls();
     }
 
     /** Whether the client may time each reply, so that a long pipeline must be answered in small parts. */
     boolean needsFrequentReplies() {
-        return library.get().mayGiveUpSoon() && isExtendedByReply(false);
-    }
-
-    private boolean isExtendedByReply(boolean isHealthy) {
-        return switch (library.get()) {
-            case GO_REDIS -> false;
-            // It may be go-redis, whose resend would double the increments, or a bulk writer with an endless pipeline.
-            case UNKNOWN -> isHealthy || !hasIncrement;
-            default -> true;
-        };
+        return library.get().mayGiveUpSoon() && timer().isExtendedByDelayedReply();
     }
 
     /**
@@ -91,22 +85,28 @@ final class WriteDeadline {
      *
      * @param wasIdle whether all earlier commands are answered
      */
-    long onInput(int bytes, boolean wasIdle, long nowMs) {
+    Arrival onInput(int bytes, boolean wasIdle, long nowMs) {
         if (wasIdle) {
             // The start of a long pipeline may be answered before its rest arrives.
             hasWrite &= inputBytes >= SEGMENT_BYTES && nowMs - lastWriteMs < timeoutMs();
-            hasIncrement &= hasWrite;
+            hasUnrepeatable &= hasWrite;
             inputBytes = 0;
-            silentSinceMs = nowMs;
+            lenient.silentSinceMs = nowMs;
+            strict.silentSinceMs = nowMs;
         }
         inputBytes += bytes;
         quietTicks = 0;
-        return nowMs - extensionMs;
+        return new Arrival(nowMs - lenient.extensionMs, nowMs - strict.extensionMs);
     }
 
-    void onWrite(boolean increments, long nowMs) {
+    /** A transaction begins after all earlier commands were answered. redis-py would resend it without them. */
+    void onLeadingMulti() {
+        hasUnrepeatable &= library.get() != ClientLibrary.REDIS_PY_7;
+    }
+
+    void onWrite(boolean isUnrepeatable, long nowMs) {
         hasWrite = true;
-        hasIncrement |= increments;
+        hasUnrepeatable |= isUnrepeatable;
         lastWriteMs = nowMs;
     }
 
@@ -119,17 +119,14 @@ final class WriteDeadline {
         return nowMs - lastWriteMs;
     }
 
-    boolean hasIncrement() {
-        return hasIncrement;
+    boolean hasUnrepeatable() {
+        return hasUnrepeatable;
     }
 
     /** The cluster has completed a part of the running commands. */
     void onProgress(long nowMs) {
-        long silentMs = nowMs - silentSinceMs;
-        if (limitsOnlyStalls() && (!library.get().mayGiveUpSoon() || silentMs <= timeoutMs() + REPLY_GRACE_MS)) {
-            extensionMs += silentMs;
-            silentSinceMs = nowMs;
-        }
+        lenient.onProgress(nowMs);
+        strict.onProgress(nowMs);
     }
 
     void onRun(int commands) {
@@ -147,13 +144,8 @@ final class WriteDeadline {
 
     /** The client has replies to read. */
     void onReply(long nowMs) {
-        long silentMs = nowMs - silentSinceMs;
-        boolean isHealthy = nowMs >= throttledUntilMs
-                && silentMs <= PROMPT_MS + commandsRun / PROMPT_COMMANDS_PER_MS + bytesSent / PROMPT_BYTES_PER_MS;
-        if (isExtendedByReply(isHealthy) && silentMs <= timeoutMs() + REPLY_GRACE_MS) {
-            extensionMs += silentMs;
-        }
-        silentSinceMs = nowMs;
+        lenient.onReply(nowMs);
+        strict.onReply(nowMs);
         commandsRun = 0;
         bytesSent = 0;
     }
@@ -161,7 +153,7 @@ final class WriteDeadline {
     /** @param isReading false while the gateway would not notice further input */
     void onTick(boolean isReading, long nowMs) {
         quietTicks += isReading && !isClosed ? 1 : 0;
-        isAbandoned |= isClosed && nowMs - silentSinceMs > timeoutMs() / 2;
+        isAbandoned |= isClosed && nowMs - timer().silentSinceMs > timeoutMs() / 2;
     }
 
     /**
@@ -179,16 +171,77 @@ final class WriteDeadline {
     }
 
     /** When a write must have ended. */
-    long endMs(long arrival) {
-        return Math.min(arrival + extensionMs, silentSinceMs) + timeoutMs();
+    long endMs(Arrival arrival) {
+        return timer().endMs(arrival);
     }
 
     /** A write is not started just before its deadline, because it would probably time out with an unknown outcome. */
-    boolean mayStartWrite(long arrival, long nowMs) {
+    boolean mayStartWrite(Arrival arrival, long nowMs) {
         return !isAbandoned && endMs(arrival) - nowMs > timeoutMs() / 10;
     }
 
-    boolean mustFailReads(long arrival, long nowMs) {
+    boolean mustFailReads(Arrival arrival, long nowMs) {
         return hasWrite && library.get().mayGiveUpSoon() && nowMs >= endMs(arrival) + READ_GRACE_MS;
+    }
+
+    /** The client's timer, as one set of rules estimates it. */
+    private final class Timer {
+        private final boolean isStrict;
+        private long extensionMs;
+        private long silentSinceMs;
+
+        Timer(boolean isStrict) {
+            this.isStrict = isStrict;
+        }
+
+        int timeoutMs() {
+            return configuredMs == 0 || (isStrict && library.get().mayResendWithin(configuredMs))
+                    ? library.get().writeTimeoutMs()
+                    : configuredMs;
+        }
+
+        long endMs(Arrival arrival) {
+            return Math.min((isStrict ? arrival.strictMs() : arrival.lenientMs()) + extensionMs, silentSinceMs)
+                    + timeoutMs();
+        }
+
+        boolean limitsOnlyStalls() {
+            return switch (library.get()) {
+                case PATIENT -> true;
+                // If these resend, they first close the connection, which stops their writes.
+                case REDIS_PY_7 -> !isStrict;
+                case UNKNOWN -> configuredMs == 0 && !isStrict;
+                case REDIS_PY, GO_REDIS, JEDIS, REDIS_RB -> false;
+            };
+        }
+
+        boolean isExtendedByDelayedReply() {
+            return switch (library.get()) {
+                case GO_REDIS -> false;
+                // It may be go-redis.
+                case UNKNOWN -> !isStrict;
+                default -> true;
+            };
+        }
+
+        void onProgress(long nowMs) {
+            long silentMs = nowMs - silentSinceMs;
+            if (limitsOnlyStalls() && (!library.get().mayGiveUpSoon() || silentMs <= timeoutMs() + REPLY_GRACE_MS)) {
+                extensionMs += silentMs;
+                silentSinceMs = nowMs;
+            }
+        }
+
+        void onReply(long nowMs) {
+            long silentMs = nowMs - silentSinceMs;
+            boolean isHealthy = nowMs >= throttledUntilMs
+                    && silentMs <= PROMPT_MS + commandsRun / PROMPT_COMMANDS_PER_MS + bytesSent / PROMPT_BYTES_PER_MS;
+            // An unknown client may be a bulk writer with an endless pipeline.
+            boolean isExtended = isExtendedByDelayedReply() || (isHealthy && library.get() == ClientLibrary.UNKNOWN);
+            if (isExtended && silentMs <= timeoutMs() + REPLY_GRACE_MS) {
+                extensionMs += silentMs;
+            }
+            silentSinceMs = nowMs;
+        }
     }
 }

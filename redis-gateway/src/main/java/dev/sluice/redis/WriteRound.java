@@ -101,7 +101,7 @@ final class WriteRound {
     }
 
     /** @param arrival of the first step */
-    void start(long arrival) {
+    void start(WriteDeadline.Arrival arrival) {
         endMs = deadline.endMs(arrival);
         renewalMs = deadline.limitsOnlyStalls() ? deadline.timeoutMs() : 0;
         deadline.onRun(parts.size());

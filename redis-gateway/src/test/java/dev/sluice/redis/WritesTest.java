@@ -96,6 +96,7 @@ final class WritesTest {
     @ParameterizedTest
     @CsvSource({
         "redis-py, 5000",
+        "redis-py;CLIENT SETINFO LIB-VER 6.4.0, 5000",
         "redis-py;CLIENT SETINFO LIB-VER 8.0.1, 5000",
         "redis-rb(rails_v8), 1000",
         "'go-redis(,go1.24)', 3000",
@@ -202,7 +203,7 @@ final class WritesTest {
     @CsvSource({
         "LIB-NAME Lettuce, MULTI;, HSET # f v;, EXEC",
         "LIB-VER 6.2.0;CLIENT SETINFO LIB-NAME ioredis, MULTI;, INCR #;, EXEC",
-        "LIB-NAME redis-py;CLIENT SETINFO LIB-VER 7.4.0, MULTI;, INCR #;, EXEC",
+        "LIB-NAME redis-py;CLIENT SETINFO LIB-VER 7.4.0, MULTI;, HSET # f v;, EXEC",
         "LIB-VER 5.2.1;CLIENT SETINFO LIB-NAME redis-py(feast), '', INCR #;, PING",
         "LIB-NAME node-redis, MSET, ' # v', ''",
         "LIB-NAME GlidePy, DEL, ' #', ''",
@@ -225,11 +226,11 @@ final class WritesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"Lettuce", "redis-py;CLIENT SETINFO LIB-VER 7.4.0"})
-    void slowReadsFailNoPipelineThatWrites(String library) {
+    @CsvSource({"Lettuce, INCR", "redis-py;CLIENT SETINFO LIB-VER 7.4.0, DEL"})
+    void slowReadsFailNoPipelineThatWrites(String library, String write) {
         gateway.table.readDelayMs = 800;
-        send("CLIENT SETINFO LIB-NAME " + library + ";MULTI;INCR up;" + forKeys(600, "HLEN #;")
-                + "EXEC;INCR table:1;QUIT");
+        send("CLIENT SETINFO LIB-NAME " + library + ";MULTI;" + write + " up;" + forKeys(600, "HLEN #;") + "EXEC;"
+                + write + " table:1;QUIT");
         gateway.table.fault = ErrorCode.ERR_OK;
 
         gateway.runUntil(() -> !client.isOpen());
@@ -277,18 +278,61 @@ final class WritesTest {
         assertThat(gateway.table.applied).isEqualTo(applied).isLessThan(6_000);
     }
 
-    @Test
-    void aConfiguredTimeoutLimitsTheIncrementsOfRedisPy7() {
-        try (SimulatedGateway strict = new SimulatedGateway(LIMITS, 64 << 20, true, 1_700)) {
-            strict.table.writeDelayMs = 500;
-            Client python = strict.connect(("CLIENT SETINFO LIB-NAME redis-py;CLIENT SETINFO LIB-VER 7.4.0;MULTI;"
-                            + forKeys(6_000, "INCR #;") + "EXEC;QUIT;")
+    @ParameterizedTest
+    @CsvSource({
+        "redis-py, 0, HINCRBY # f 1, 3000, 4800",
+        "redis-py, 0, SETNX # v, 3000, 4800",
+        "redis-py, 0, HSETNX # f v, 3000, 4800",
+        "redis-py, 0, SET # v GET, 3000, 4800",
+        "redis-py, 0, SET # v IFEQ w, 3000, 4800",
+        "redis-py, 0, HGETALL #;DEL #, 3000, 4800",
+        "redis-py, 0, HSET # f v;HLEN #;EXPIRE # 9 NX, 6000, 20000",
+        "redis-py, 1700, INCR #, 1000, 2000",
+        "redis-py, 4700, INCR #, 4000, 4800",
+        "go-redis, 4700, INCR #, 2000, 2800",
+        "other, 4700, INCR #, 2000, 2800",
+        "redis-rb, 4700, INCR #, 500, 800",
+        "go-redis, 4700, SET # v, 4000, 4800",
+        "go-redis, 29700, INCR #, 6000, 20000"
+    })
+    void oneUnrepeatableWriteLimitsItsWholeTransaction(
+            String library, int configuredMs, String last, long minMs, long maxMs) {
+        try (SimulatedGateway slow = new SimulatedGateway(LIMITS, 64 << 20, true, configuredMs)) {
+            slow.table.writeDelayMs = 1_600;
+            Client writer = slow.connect(("CLIENT SETINFO LIB-NAME " + library + ";CLIENT SETINFO LIB-VER 7.4.0;MULTI;"
+                            + forKeys(4_000, "HSET # f v;") + last.replace("#", "table:last") + ";EXEC;QUIT;")
                     .replace(";", "\r\n"));
 
-            strict.runUntil(() -> !python.isOpen());
+            slow.runUntil(() -> !writer.isOpen());
 
-            assertThat(strict.nowMs()).isBetween(1_000L, 2_000L);
+            assertThat(slow.nowMs()).isBetween(minMs, maxMs);
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"other, -ERR the write was not applied", "redis-py, :"})
+    void aLateIncrementIsRefusedIfItsClientMayTimeTheWholePipeline(String library, String reply) {
+        gateway.table.writeDelayMs = 200;
+        gateway.table.isThrottled = true;
+        send("CLIENT SETINFO LIB-NAME " + library + ";CLIENT SETINFO LIB-VER 7.4.0;" + "SET up v;".repeat(10_000)
+                + "INCR up");
+
+        gateway.runUntil(() -> client.replies.size() == 10_003);
+
+        assertThat(client.replies).last().asString().startsWith(reply);
+    }
+
+    @Test
+    void earlierIncrementsDoNotLimitTheNextTransactionOfRedisPy() {
+        gateway.table.fault = ErrorCode.ERR_OK;
+        send("CLIENT SETINFO LIB-NAME redis-py;CLIENT SETINFO LIB-VER 7.4.0" + ";INCR up".repeat(100));
+        awaitWithoutResend(102);
+        gateway.table.writeDelayMs = 1_400;
+
+        send("MULTI;" + forKeys(4_000, "HSET # f v;") + "EXEC;QUIT");
+        gateway.runUntil(() -> !client.isOpen());
+
+        assertThat(client.replies).noneMatch(reply -> reply.startsWith("-"));
     }
 
     @ParameterizedTest

@@ -23,6 +23,9 @@ public enum ClientLibrary {
     public static final int WRITE_TIMEOUT_MS_MAX =
             Stream.of(values()).mapToInt(each -> each.writeTimeoutMs).max().orElseThrow();
 
+    /** The longest default timeout of a library that resends. */
+    private static final int RESEND_MS_MAX = 5_000;
+
     /** Frameworks append their own name to that of the library, and GLIDE appends its language. */
     private static final Map<String, ClientLibrary> BY_PREFIX = Map.ofEntries(
             Map.entry("redis-py", REDIS_PY),
@@ -56,6 +59,16 @@ public enum ClientLibrary {
     /** Leaves enough time for an error to reach the client before it gives up. */
     public int writeTimeoutMs() {
         return writeTimeoutMs;
+    }
+
+    /**
+     * Whether the client may resend before this configured timeout, which may have been chosen for another library. A timeout that suits no
+     * library's default shows that the clients' timeouts were raised.
+     */
+    public boolean mayResendWithin(int configuredMs) {
+        return (this == GO_REDIS || this == REDIS_RB || this == UNKNOWN)
+                && configuredMs > writeTimeoutMs
+                && configuredMs < RESEND_MS_MAX;
     }
 
     /** False if a slow read neither ends the connection nor causes a resend. */

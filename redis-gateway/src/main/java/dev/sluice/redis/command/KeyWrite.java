@@ -1,8 +1,10 @@
 package dev.sluice.redis.command;
 
 import dev.sluice.client.Table;
+import dev.sluice.common.rpc.EntityOperations;
 import dev.sluice.wire.data.EntityOperation;
 import dev.sluice.wire.data.EntityOperationResult;
+import dev.sluice.wire.data.EntityOperationType;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -27,6 +29,28 @@ public final class KeyWrite {
 
     public List<EntityOperation> requests() {
         return requests;
+    }
+
+    /** Whether a second run would count twice, fail on the first run's value, or return that value instead of the original. */
+    boolean isUnrepeatable() {
+        boolean hasRead = false;
+        for (EntityOperation each : requests) {
+            boolean usesOldValue =
+                    EntityOperations.has(each, EntityOperations.IF_ABSENT | EntityOperations.RETURNS_VALUES);
+            boolean isUnrepeatable = switch (each.getType()) {
+                case INCREMENT, INCREMENT_FLOAT -> true;
+                // The second argument is the operand of IFEQ.
+                case SET_STRING -> hasRead || usesOldValue || each.getArgumentsSize() == 2;
+                case SET_FIELDS -> hasRead || usesOldValue;
+                case REMOVE_FIELDS, DELETE -> hasRead;
+                case EXPIRE, PERSIST, READ -> false;
+            };
+            if (isUnrepeatable) {
+                return true;
+            }
+            hasRead |= each.getType() == EntityOperationType.READ;
+        }
+        return false;
     }
 
     public void complete(List<EntityOperationResult> results) {

@@ -69,6 +69,10 @@ public final class Session {
         ownWrites.add(commands.redisKeyOf(write.key()));
     }
 
+    public boolean isInTransaction() {
+        return queued != null;
+    }
+
     public boolean hasQuit() {
         return hasQuit;
     }

@@ -66,9 +66,10 @@ public final class WriteStep implements Step {
         return false;
     }
 
-    public boolean increments() {
-        for (Operation each : operations) {
-            if (EntityOperations.increments(each.request)) {
+    /** Whether a resend would do harm. */
+    public boolean isUnrepeatable() {
+        for (KeyWrite each : writes) {
+            if (each.isUnrepeatable()) {
                 return true;
             }
         }
