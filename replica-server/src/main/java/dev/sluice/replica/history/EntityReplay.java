@@ -99,7 +99,12 @@ final class EntityReplay {
             }
             long toleratedEntries =
                     OBSOLETE_ENTRIES_MAX + (changesAllRows ? 0 : summary.openKeys() / OPEN_KEYS_PER_OBSOLETE_ENTRY);
-            if (needsSummary || hasDependentRows != summary.hasDependentRows() || obsoleteEntries > toleratedEntries) {
+            // The publish will probably meet such an entity again, and would search every segment since its summary.
+            boolean isBusy = round.afterDecree() > 0 && log.hasOperationInRound();
+            if (needsSummary
+                    || isBusy
+                    || hasDependentRows != summary.hasDependentRows()
+                    || obsoleteEntries > toleratedEntries) {
                 summarize(summaries);
             }
         }
@@ -114,11 +119,11 @@ final class EntityReplay {
         return change;
     }
 
-    /** An expired row stays open if other rows may depend on it, or if later rounds will meet its key among the incoming rows. */
+    /** An expired row stays open if other rows may depend on it. Later rounds meet the keys of the incoming rows in any case. */
     private boolean isOpen(RecordedWrite write, @Nullable RowChange change) {
         byte[] row = change == null ? null : change.value();
-        return row != null
-                && (hasDependentRows || !log.staysExpired(write, row) || replay.incoming.find(write.key()) != null);
+        return (row != null && (hasDependentRows || !log.staysExpired(write, row)))
+                || replay.incoming.find(write.key()) != null;
     }
 
     private void summarize(Consumer<RowChange> summaries) {
@@ -127,7 +132,7 @@ final class EntityReplay {
             RecordedWrite write = at.write();
             if (write != null && isOpen(write, changeOf(write))) {
                 log.retainFor(write);
-                summaries.accept(EntitySummary.openKeyRow(log.prefix, round.throughDecree(), at.key()));
+                summaries.accept(EntitySummary.openKeyRow(log.prefix, round.throughDecree(), write));
                 openKeys++;
             }
         }
@@ -144,9 +149,12 @@ final class EntityReplay {
         RecordedWrite entry =
                 round.fields().first(from, end, ofAllRows ? summary.throughDecree() : round.afterDecree());
         byte[] key = entry == null ? end : entry.key();
+        EntitySummary.OpenKey open = ofAllRows ? summary.firstOpenKey(log.prefix, round.summaries(), from) : null;
         if (ofAllRows) {
-            byte[] open = summary.firstOpenKey(log.prefix, round.summaries(), from, end);
-            key = firstKey(replay.incoming, from, Arrays.compareUnsigned(open, key) < 0 ? open : key);
+            key = firstKey(
+                    replay.incoming,
+                    from,
+                    open != null && Arrays.compareUnsigned(open.key(), key) < 0 ? open.key() : key);
             key = restoresServedRows ? firstKey(replay.served, from, key) : key;
         }
         if (Arrays.equals(key, end)) {
@@ -154,7 +162,12 @@ final class EntityReplay {
         }
         boolean isInHistory = entry != null && Arrays.equals(entry.key(), key);
         RecordedWrite write = isInHistory ? ifCounts(entry) : null;
-        if (write == null && ofAllRows && summary.throughDecree() > 0) {
+        boolean mayHaveEarlierWrite = isInHistory || restoresServedRows;
+        if (write == null && open != null && Arrays.equals(open.key(), key)) {
+            write = open.write();
+            mayHaveEarlierWrite = true;
+        }
+        if (write == null && mayHaveEarlierWrite && ofAllRows && summary.throughDecree() > 0) {
             write = ifCounts(round.fields().first(key, StoredRows.successor(key), 0));
         }
         return new Visit(key, write, isInHistory || write != null);

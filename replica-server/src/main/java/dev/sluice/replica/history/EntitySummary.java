@@ -3,13 +3,16 @@ package dev.sluice.replica.history;
 import dev.sluice.replica.mutation.Change.RowChange;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What later rounds of a {@link WriteReplay} need to know about an entity's history, so that they do not read it again. A summary is
  * encoded as one row for each <em>open</em> key, followed by a row with this record. A written key is open while an operation on its
- * entity can still change it. Summaries last for one preparation on one replica, so their encoding belongs to no format version.
+ * entity can still change it. Written keys among the incoming rows are listed too, so that the others need no search of the history.
+ * Summaries last for one preparation on one replica, so their encoding belongs to no format version.
  *
  * @param throughDecree it covers the segments that begin at or before this decree
  * @param hasDependentRows a row's expiry depends on another row, so that any write may change it
@@ -22,6 +25,13 @@ record EntitySummary(long throughDecree, long openKeys, boolean hasDependentRows
     private static final int OPEN_KEY_INFIX_BYTES = 1 + Long.BYTES;
     private static final int HEAD_BYTES = 2 * Long.BYTES + 1;
     private static final int OPERATION_BYTES = 2 * Integer.BYTES + 2 * Long.BYTES + 1;
+
+    /** A larger value is not copied from the history. */
+    private static final int COPIED_VALUE_BYTES_MAX = 2 << 10;
+
+    /** A listed key, and its last write unless that is too large. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    record OpenKey(byte[] key, @Nullable RecordedWrite write) {}
 
     /** A delete or a marker; {@code hasLapsed} is true for a marker whose expiry time passed before the next one. */
     record Operation(RecordedWrite write, boolean hasLapsed) {
@@ -66,22 +76,39 @@ record EntitySummary(long throughDecree, long openKeys, boolean hasDependentRows
         return new RowChange(headKey(entity), out.array());
     }
 
-    /** The decree in the row's key separates it from the open keys of the entity's earlier summaries. */
-    static RowChange openKeyRow(byte[] entity, long throughDecree, byte[] key) {
-        ByteBuffer rowKey = ByteBuffer.allocate(key.length + OPEN_KEY_INFIX_BYTES)
-                .put(entity)
-                .put(OPEN_KEY)
-                .putLong(throughDecree);
+    static RowChange openKeyRow(byte[] entity, long throughDecree, RecordedWrite write) {
+        byte[] value = write.change().value();
         return new RowChange(
-                rowKey.put(key, entity.length, key.length - entity.length).array(), key);
+                rowKey(entity, throughDecree, write.key()),
+                value != null && value.length > COPIED_VALUE_BYTES_MAX
+                        ? new byte[0]
+                        : HistoryStore.encode(write.timeMs(), write.sequence(), value));
     }
 
-    /** The entity's first open key at or after {@code from}; {@code none} if there is none. */
-    byte[] firstOpenKey(byte[] entity, StoredRows summaries, byte[] from, byte[] none) {
+    /** The decree separates the key from the open keys of the entity's earlier summaries. */
+    private static byte[] rowKey(byte[] entity, long throughDecree, byte[] key) {
+        return ByteBuffer.allocate(key.length + OPEN_KEY_INFIX_BYTES)
+                .put(entity)
+                .put(OPEN_KEY)
+                .putLong(throughDecree)
+                .put(key, entity.length, key.length - entity.length)
+                .array();
+    }
+
+    /** The entity's first open key at or after {@code from}; null if there is none. */
+    @Nullable
+    OpenKey firstOpenKey(byte[] entity, StoredRows summaries, byte[] from) {
+        // The range includes the head, so that the search ends in this summary's file.
         RowChange row = openKeys == 0
                 ? null
-                : summaries.first(openKeyRow(entity, throughDecree, from).key(), headKey(entity));
-        return row == null ? none : Objects.requireNonNull(row.value());
+                : summaries.first(rowKey(entity, throughDecree, from), StoredRows.successor(headKey(entity)));
+        if (row == null || row.key()[entity.length] == HEAD) {
+            return null;
+        }
+        byte[] key = Arrays.copyOfRange(row.key(), OPEN_KEY_INFIX_BYTES, row.key().length);
+        System.arraycopy(entity, 0, key, 0, entity.length);
+        byte[] write = Objects.requireNonNull(row.value());
+        return new OpenKey(key, write.length == 0 ? null : HistoryStore.decode(key, write, false));
     }
 
     private static byte[] headKey(byte[] entity) {

@@ -111,7 +111,7 @@ public final class HistoryStore {
         return BYTES_PER_ROW + (long) write.key().length + (value == null ? 0 : value.length);
     }
 
-    private static byte[] encode(long timeMs, long sequence, byte @Nullable [] value) {
+    static byte[] encode(long timeMs, long sequence, byte @Nullable [] value) {
         ByteBuffer entry = ByteBuffer.allocate(
                         Long.BYTES + 1 + (sequence == 0 ? 0 : Long.BYTES) + (value == null ? 0 : value.length))
                 .putLong(timeMs)

@@ -23,6 +23,7 @@ import dev.sluice.wire.data.EntityOperationType;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -42,6 +43,7 @@ final class PublishWorkTest {
     private static final long START_MS = 1_800_000_000_000L;
     private static final int SHORT_DAY = 100;
     private static final int LONG_DAY = 600;
+    private static final int BUSY_ENTITIES = 50;
     private static final long HOUR_MS = 3_600_000;
 
     @TempDir
@@ -75,6 +77,67 @@ final class PublishWorkTest {
 
         assertThat(afterShortDay).isPositive();
         assertThat(countWork(mode, day, LONG_DAY)).isLessThan(afterShortDay + (LONG_DAY - SHORT_DAY) / 5);
+    }
+
+    /** Each round of a preparation adds a segment to the history, and may add a file of summaries. */
+    @ParameterizedTest
+    @CsvSource({"REPLACE, 1", "REPLACE, 40", "MERGE, 40"})
+    void moreRoundsAddNoSearches(LoadMode mode, int secondsPerRound) throws IOException, RocksDBException {
+        long afterFewRounds = countMoves(mode, 2, secondsPerRound);
+
+        assertThat(afterFewRounds).isPositive();
+        assertThat(countMoves(mode, 8, secondsPerRound)).isLessThan(afterFewRounds + BUSY_ENTITIES);
+    }
+
+    /** Counts the seeks and steps of RocksDB's iterators. Each entity has a field that is never written, and one that is written once. */
+    private long countMoves(LoadMode mode, int rounds, int secondsPerRound) throws IOException, RocksDBException {
+        nowMs = START_MS;
+        List<String> entities =
+                IntStream.range(0, BUSY_ENTITIES).mapToObj(i -> "e" + (100 + i)).toList();
+        List<Path> staged = List.of(Ssts.write(
+                directory.resolve(rounds + ".sst"),
+                entities.stream()
+                        .map(entity -> new RowChange(
+                                StoredKey.of(bytes(entity), bytes("loaded")),
+                                StoredValue.of(StoredValue.NEVER, 0, bytes("v"))))
+                        .toList()));
+        List<EntityOperation> renewals = entities.stream()
+                .flatMap(entity -> Stream.of(
+                        set(entity, "count"),
+                        operation(EntityOperationType.EXPIRE, entity).setNumber(START_MS + HOUR_MS)))
+                .toList();
+        try (RocksEngineFactory factory = new RocksEngineFactory(EngineOptions.DEFAULT);
+                Engine engine = factory.open(directory.resolve("engine" + rounds), false);
+                RocksDB counting = RocksDB.open(directory.resolve("counting").toString())) {
+            engine.writer().markHistory(1, nowMs, new HistoryMark(true, 1, 0, 0).keepingLedger());
+            engine.writer().markHistory(2, nowMs, new HistoryMark(true, 0, 1, START_MS).keepingLedger());
+            Publish publish = new Publish(1, mode, 1, "").keepingLedger();
+            write(engine, entities.stream().map(entity -> set(entity, "once")).toList());
+            for (int round = 0; round < rounds; round++) {
+                for (int second = 0; second < secondsPerRound; second++) {
+                    write(engine, renewals);
+                }
+                // Makes a round due.
+                write(engine, List.of(operation(EntityOperationType.SET_STRING, "filler", "x".repeat(300_000))));
+                engine.staging().preparePublish(publish, staged);
+            }
+            write(engine, renewals);
+
+            counting.setPerfLevel(PerfLevel.ENABLE_COUNT);
+            PerfContext counters = counting.getPerfContext();
+            counters.reset();
+            engine.writer().publish(engine.status().appliedDecree() + 1, nowMs, publish, staged);
+            long moves = Pattern.compile("iter_(?:seek|next)_count = (\\d+)")
+                    .matcher(counters.toString(true))
+                    .results()
+                    .mapToLong(found -> Long.parseLong(found.group(1)))
+                    .sum();
+            counting.setPerfLevel(PerfLevel.DISABLE);
+
+            assertThat(engine.reader().get(StoredKey.of(bytes("e100"), bytes("once"))))
+                    .isNotNull();
+            return moves;
+        }
     }
 
     /** One row expires each second. The last cases have more of them before the publish than the preparation remembers. */

@@ -194,7 +194,7 @@ final class EntitySummaryTest {
                     : EntityOperations.of(
                             EntityOperationType.SET_FIELDS,
                             ENTITY,
-                            List.of(field(), Long.toString(sequence).getBytes(UTF_8)));
+                            List.of(field(), (sequence + " ".repeat(sequence % 16 == 0 ? 2_100 : 0)).getBytes(UTF_8)));
         }
 
         private void apply(List<RowChange> rows) {

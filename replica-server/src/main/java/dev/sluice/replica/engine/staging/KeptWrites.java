@@ -258,7 +258,7 @@ final class KeptWrites {
                         throughDecree,
                         writes.entries(onRead),
                         writes.entries(onRead),
-                        rows.of(afterDecree == 0 ? Map.of() : summaries),
+                        rows.ofLastMatching(afterDecree == 0 ? Map.of() : summaries),
                         newSummaries);
                 return new Progress(replay.run(replayed, firstKey, output), replay.writeCount());
             }

@@ -82,6 +82,21 @@ final class ReplayRows implements AutoCloseable {
         };
     }
 
+    /** Answers each search from the last file that has a row in its range. */
+    StoredRows ofLastMatching(Map<Path, FileKeyRange> files) {
+        Deque<StoredRows> lastFirst = new ArrayDeque<>();
+        files.forEach((file, range) -> lastFirst.push(of(Map.of(file, range))));
+        return (from, end) -> {
+            for (StoredRows file : lastFirst) {
+                RowChange row = file.first(from, end);
+                if (row != null) {
+                    return row;
+                }
+            }
+            return null;
+        };
+    }
+
     private AscendingSeeker open(Path file) {
         try {
             LoadedFile loaded = new LoadedFile(database, file);
