@@ -23,6 +23,11 @@ public final class LimitExceededException extends RuntimeException {
         return new LimitExceededException(ErrorCode.ERR_CAPACITY_EXCEEDED, message);
     }
 
+    /** The request was stopped, because its reply would come too late. */
+    public static LimitExceededException ofTimeout(String message) {
+        return new LimitExceededException(ErrorCode.ERR_TIMEOUT, message);
+    }
+
     /** A retry fails until disk space is freed. */
     public static LimitExceededException ofDisk(String message) {
         return new LimitExceededException(ErrorCode.ERR_DISK_INSUFFICIENT, message);

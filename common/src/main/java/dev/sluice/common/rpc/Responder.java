@@ -19,6 +19,11 @@ public interface Responder<R> {
         fail(limit.error());
     }
 
+    /** Whether the caller's connection has closed, so that no answer can reach it. */
+    default boolean isDisconnected() {
+        return false;
+    }
+
     /** Ends the request without an answer. */
     default void drop() {}
 

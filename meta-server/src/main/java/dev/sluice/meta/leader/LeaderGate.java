@@ -127,7 +127,12 @@ public final class LeaderGate {
     public <Q extends TBase<?, ?>, R extends TBase<?, ?>> LeaderGate readOnLoopFor(
             Rpc<Q, R> rpc, Function<Caller, BiFunction<MetaState, Q, R>> answer, Function<ErrorCode, R> refuse) {
         register(rpc, ErrorCode::isOk, refuse, (caller, header, request, responder) -> {
-            reply(orRefusal(leader.query(state -> answer.apply(caller).apply(state, request)), refuse), responder);
+            long endMs = header.timeoutMs() > 0 ? leader.nowMs() + header.timeoutMs() : Long.MAX_VALUE;
+            // The retries of clients that have given up must not keep a busy loop busy.
+            CompletableFuture<R> answered = leader.query(state -> responder.isDisconnected() || leader.nowMs() > endMs
+                    ? refuse.apply(ErrorCode.ERR_TIMEOUT)
+                    : answer.apply(caller).apply(state, request));
+            reply(orRefusal(answered, refuse), responder);
         });
         return this;
     }

@@ -107,6 +107,10 @@ public final class MetaLeader {
         return CompletableFuture.supplyAsync(() -> question.apply(state), loop::execute);
     }
 
+    long nowMs() {
+        return loop.nowMs();
+    }
+
     /** Runs the task on the event loop after the delay. Thread-safe. */
     public EventLoop.Timer schedule(long delayMs, Runnable task) {
         return loop.schedule(delayMs, task);

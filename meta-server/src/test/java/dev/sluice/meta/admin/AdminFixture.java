@@ -116,6 +116,11 @@ final class AdminFixture {
 
     static <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> send(
             RpcHandlers handlers, Rpc<Q, R> rpc, Q request) {
+        return send(handlers, rpc, request, false);
+    }
+
+    static <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> send(
+            RpcHandlers handlers, Rpc<Q, R> rpc, Q request, boolean isDisconnected) {
         // The table stores each handler under its RPC's task code.
         @SuppressWarnings("unchecked")
         RpcHandlers.Entry<Q, R> entry = (RpcHandlers.Entry<Q, R>)
@@ -127,6 +132,11 @@ final class AdminFixture {
                 RequestHeader.toServer(1000),
                 request,
                 new Responder<>() {
+                    @Override
+                    public boolean isDisconnected() {
+                        return isDisconnected;
+                    }
+
                     @Override
                     public void reply(R answer) {
                         reply.complete(answer);

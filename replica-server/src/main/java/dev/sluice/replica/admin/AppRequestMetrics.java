@@ -96,6 +96,11 @@ public record AppRequestMetrics(Replicas replicas, AppMeters meters, Clock clock
             responder.reserveReplyBytes(bytes);
         }
 
+        @Override
+        public boolean isDisconnected() {
+            return responder.isDisconnected();
+        }
+
         private void end(boolean hasFailed) {
             meter.answered(clock.nowNanos() - beganNanos, hasFailed);
         }

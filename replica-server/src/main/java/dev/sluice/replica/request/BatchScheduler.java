@@ -12,6 +12,8 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,12 +28,19 @@ final class BatchScheduler implements ReadSubmitter {
     private static final long TURN_NANOS = 500_000;
 
     private final Clock clock;
+    private final LongSupplier leftMs;
     private final Map<Executor, Disk> disks = new LinkedHashMap<>();
     private boolean isStarted;
 
     private record Task(Runnable work, Runnable onRejected) {}
 
     BatchScheduler(Clock clock) {
+        this(clock, () -> Long.MAX_VALUE);
+    }
+
+    /** @param leftMs how much longer the client waits */
+    BatchScheduler(Clock clock, LongSupplier leftMs) {
+        this.leftMs = leftMs;
         this.clock = clock;
     }
 
@@ -109,11 +118,12 @@ final class BatchScheduler implements ReadSubmitter {
         void dispatch() {
             for (Task task = beginTurn(); task != null; task = beginTurn()) {
                 Task first = task;
+                long queuedNanos = clock.nowNanos();
                 try {
                     pool.execute(new ReadPool.Refusable() {
                         @Override
                         public void run() {
-                            runTurn(first);
+                            runTurn(first, queuedNanos);
                         }
 
                         @Override
@@ -128,18 +138,26 @@ final class BatchScheduler implements ReadSubmitter {
             }
         }
 
-        private void runTurn(Task first) {
+        private void runTurn(Task first, long queuedNanos) {
             long beganNanos = clock.nowNanos();
             try {
                 for (Task task = first;
                         task != null;
-                        task = clock.nowNanos() - beganNanos < TURN_NANOS ? poll() : null) {
+                        task = clock.nowNanos() - beganNanos < TURN_NANOS || !mayYield(beganNanos - queuedNanos)
+                                ? poll()
+                                : null) {
                     task.work().run();
                 }
             } finally {
                 endTurn();
                 dispatch();
             }
+        }
+
+        /** False if queueing again for each remaining part could make the batch time out, and waste the finished parts. */
+        private synchronized boolean mayYield(long waitedNanos) {
+            return TimeUnit.NANOSECONDS.toMillis(waitedNanos) * (waiting.size() / threadsMax + 1)
+                    < leftMs.getAsLong() / 2;
         }
 
         private synchronized @Nullable Task poll() {

@@ -42,6 +42,7 @@ final class EntityReader implements AutoCloseable {
     private final LiveRows live;
     private final int headerBytes;
     private final Deadline deadline;
+    private final ReplyMemoryReserver memory;
     private final PackedEntries.Writer out;
 
     /** The keys whose values are the next entries of the result. */
@@ -57,6 +58,7 @@ final class EntityReader implements AutoCloseable {
         this.live = live;
         this.headerBytes = live.values().format().headerBytes();
         this.deadline = deadline;
+        this.memory = memory;
         this.out = new PackedEntries.Writer(memory::reserveRow);
     }
 
@@ -271,7 +273,11 @@ final class EntityReader implements AutoCloseable {
     }
 
     private void countRow() {
-        if (++examined % ROWS_BETWEEN_DEADLINE_CHECKS == 0 && deadline.isExpired()) {
+        if (++examined % ROWS_BETWEEN_DEADLINE_CHECKS != 0) {
+            return;
+        }
+        memory.requireWanted();
+        if (deadline.isExpired()) {
             throw LimitExceededException.permanent(
                     "the read reached the time limit of rocksdb_iteration_threshold_time_ms after " + examined
                             + " rows; request fewer rows at a time, or use a scan");

@@ -157,6 +157,7 @@ final class ReadHandlers {
             Caller caller,
             RequestHeader header,
             Q request,
+            ClientWait client,
             Responder<R> responder) {
         Read<Q, R> refusable() {
             return new Read<>(
@@ -171,8 +172,14 @@ final class ReadHandlers {
                     caller,
                     header,
                     request,
+                    client,
                     new FirstAnswer<>(responder));
         }
+    }
+
+    /** Admits one read, or one part of a batch read. */
+    private interface ReadHandler<Q, R> {
+        void handle(Caller caller, RequestHeader header, Q request, ClientWait client, Responder<R> responder);
     }
 
     void register(RpcHandlers handlers) {
@@ -194,7 +201,7 @@ final class ReadHandlers {
                 DataRpcs.SORTKEY_COUNT,
                 ReadRouting.HASH_KEY,
                 new FilteredReading<Blob, CountResponse>(
-                        (replica, rows, rules, hashKey, memory) -> sortKeyCount(replica, rows, rules, hashKey),
+                        (replica, rows, rules, hashKey, memory) -> sortKeyCount(replica, rows, rules, hashKey, memory),
                         MissingEntities::isMissing,
                         this::emptyCount),
                 reply -> 0,
@@ -286,10 +293,16 @@ final class ReadHandlers {
             Reading<Q, R> reading,
             ToLongFunction<R> bytesOf,
             boolean isForeground) {
+        ReadHandler<Q, R> handler = handler(kind, rpc, routing, reading, bytesOf, isForeground, ReadSubmitter.AT_ONCE);
         handlers.on(
                 rpc,
                 Access.CLIENTS,
-                handler(kind, rpc, routing, reading, bytesOf, isForeground, ReadSubmitter.AT_ONCE));
+                (caller, header, request, responder) -> handler.handle(
+                        caller,
+                        header,
+                        request,
+                        new ClientWait(header.timeoutMs(), responder::isDisconnected, clock),
+                        responder));
     }
 
     private static PreviewLoadResponse preview(
@@ -317,8 +330,9 @@ final class ReadHandlers {
                 responder.fail(ErrorCode.ERR_INVALID_DATA);
                 return;
             }
-            BatchScheduler scheduler = new BatchScheduler(clock);
-            RpcHandlers.Handler<EntityPart, EntityPartResult> ofPart = handler(
+            ClientWait client = new ClientWait(header.timeoutMs(), responder::isDisconnected, clock);
+            BatchScheduler scheduler = new BatchScheduler(clock, client::leftMs);
+            ReadHandler<EntityPart, EntityPartResult> ofPart = handler(
                     RequestKind.BATCH_GET,
                     DataRpcs.GET_ENTITIES,
                     ReadRouting.ENTITIES,
@@ -333,6 +347,7 @@ final class ReadHandlers {
                         caller,
                         header.forPartition(part.getPartitionIndex(), part.getPartitionHash()),
                         part,
+                        client,
                         reply.ofPart(i));
             }
             if (parts.size() > 1) {
@@ -341,7 +356,7 @@ final class ReadHandlers {
         });
     }
 
-    private <Q extends TBase<?, ?>, R extends TBase<?, ?>> RpcHandlers.Handler<Q, R> handler(
+    private <Q extends TBase<?, ?>, R extends TBase<?, ?>> ReadHandler<Q, R> handler(
             RequestKind kind,
             Rpc<?, ?> rpc,
             ReadRouting<Q> routing,
@@ -349,7 +364,7 @@ final class ReadHandlers {
             ToLongFunction<R> bytesOf,
             boolean isForeground,
             ReadSubmitter submitter) {
-        return (caller, header, request, responder) -> {
+        return (caller, header, request, client, responder) -> {
             Replica replica = gates.find(header.gpid(), responder);
             if (replica == null) {
                 return;
@@ -371,6 +386,7 @@ final class ReadHandlers {
                         caller,
                         header,
                         request,
+                        client,
                         responder);
                 gates.applyVerdict(
                         replica,
@@ -407,6 +423,14 @@ final class ReadHandlers {
             Read<Q, R> read, long beganNanos, boolean fromMemory) {
         Replica replica = read.replica();
         long onThreadNanos = fromMemory ? beganNanos : clock.nowNanos();
+        if (fromMemory ? read.client().isOver() : !read.client().tryStart()) {
+            read.responder().fail(read.client().refusal());
+            if (read.isForeground() && !fromMemory) {
+                // Background work backs off by this latency.
+                latency.record(onThreadNanos - beganNanos, TimeUnit.NANOSECONDS);
+            }
+            return true;
+        }
         ReplicaView before = replica.view();
         AppRules rules = read.gate().rules();
         // A continued scan already has its snapshot.
@@ -418,7 +442,12 @@ final class ReadHandlers {
             read.responder().fail(ErrorCode.ERR_OBJECT_NOT_FOUND);
             return true;
         }
-        ReplyMemoryReserver memory = read.responder()::reserveReplyBytes;
+        ReplyMemoryReserver memory = bytes -> {
+            if (!fromMemory && read.client().isOver()) {
+                throw read.client().refusal();
+            }
+            read.responder().reserveReplyBytes(bytes);
+        };
         @Nullable R reply;
         try {
             reply = fromMemory
@@ -539,7 +568,8 @@ final class ReadHandlers {
                 .setServer(server);
     }
 
-    private CountResponse sortKeyCount(Replica replica, ReadableRows rows, AppRules rules, Blob hashKey) {
+    private CountResponse sortKeyCount(
+            Replica replica, ReadableRows rows, AppRules rules, Blob hashKey, ReplyMemoryReserver memory) {
         CountResponse response = emptyCount(replica.gpid());
         if (hashKey.bytes().length > StoredKey.HASH_KEY_BYTES_MAX) {
             return response.setError(StatusCode.INVALID_ARGUMENT);
@@ -556,8 +586,11 @@ final class ReadHandlers {
                 if (live.of(cursor.value()) != null) {
                     count++;
                 }
-                if (++examined % ROWS_BETWEEN_DEADLINE_CHECKS == 0 && deadline.isExpired()) {
-                    return response.setCount(-1);
+                if (++examined % ROWS_BETWEEN_DEADLINE_CHECKS == 0) {
+                    memory.requireWanted();
+                    if (deadline.isExpired()) {
+                        return response.setCount(-1);
+                    }
                 }
             }
         }

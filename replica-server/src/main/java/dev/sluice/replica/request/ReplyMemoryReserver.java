@@ -8,8 +8,13 @@ interface ReplyMemoryReserver {
     /** The most that the protocol adds to one row: field headers and lengths. */
     int FRAMING_BYTES = 24;
 
-    /** Throws {@link LimitExceededException} if the bytes are not available. */
+    /** Throws {@link LimitExceededException} if the bytes are not available, or if nobody waits for the reply any more. */
     void reserve(long bytes);
+
+    /** Lets a long read stop even while it adds nothing to its reply. */
+    default void requireWanted() {
+        reserve(0);
+    }
 
     /** Reserves for one row, whose keys and value have that many bytes together. */
     default void reserveRow(long rowBytes) {

@@ -38,6 +38,7 @@ final class ClientReads {
     final ReadPool disk = new ReadPool(pool::add);
 
     final List<Object> replies = new ArrayList<>();
+    boolean isDisconnected;
     private final RpcHandlers handlers = new RpcHandlers();
 
     /**
@@ -71,9 +72,9 @@ final class ClientReads {
         node.sendDirective(P, 1, OneNode.SELF, List.of());
     }
 
-    /** Sends a request. A reply that needs no pool is in {@code replies} on return. */
+    /** Sends a request without a timeout. A reply that needs no pool is in {@code replies} on return. */
     <Q extends TBase<?, ?>, R extends TBase<?, ?>> void ask(Rpc<Q, R> rpc, Q request) {
-        ask(rpc, request, RequestHeader.toPartition(P, 1_000, 0));
+        ask(rpc, request, RequestHeader.toPartition(P, 0, 0));
     }
 
     /** Like {@link #ask}. A refusal is added to {@code replies} as its error code. */
@@ -88,6 +89,11 @@ final class ClientReads {
                 Objects.requireNonNull(handlers.entries().get(rpc.taskCode()));
         Objects.requireNonNull(entry.handler())
                 .handle(new Caller(OneNode.OTHER, null, 0), header, request, new Responder<>() {
+                    @Override
+                    public boolean isDisconnected() {
+                        return isDisconnected;
+                    }
+
                     @Override
                     public void reply(R reply) {
                         replies.add(reply);

@@ -74,6 +74,38 @@ class BatchSchedulerTest {
         assertThat(events).containsExactlyInAnyOrderElementsOf(keys.subList(35, 200));
     }
 
+    @Test
+    void atThreeTimesItsCapacityAPoolStillFinishesBatchesInTime() {
+        // One thread reads 8 parts of 3 ms each, and a batch arrives every 8 ms.
+        long startMs = time.nowMs();
+        List<Long> finishedMs = new ArrayList<>();
+        for (long nextMs = startMs;
+                time.nowMs() < startMs + 24_000;
+                queued.remove().run()) {
+            for (; nextMs <= time.nowMs(); nextMs += 8) {
+                startBatch(() -> finishedMs.add(time.nowMs()));
+            }
+        }
+
+        assertThat(finishedMs).hasSizeGreaterThan(900);
+    }
+
+    private void startBatch(Runnable onFinishedInTime) {
+        ClientWait client = new ClientWait(1_000, () -> false, time);
+        BatchScheduler batch = new BatchScheduler(time, client::leftMs);
+        int[] partsRead = {0};
+        Runnable read = () -> {
+            if (client.tryStart()) {
+                time.advance(3);
+                if (++partsRead[0] == 8 && !client.isOver()) {
+                    onFinishedInTime.run();
+                }
+            }
+        };
+        IntStream.range(0, 8).forEach(part -> batch.submit(pool, read, responder));
+        batch.start();
+    }
+
     private void submit(Executor disk, int parts, long msEach) {
         for (int i = 0; i < parts; i++) {
             scheduler.submit(

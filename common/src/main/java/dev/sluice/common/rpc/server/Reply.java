@@ -128,9 +128,14 @@ final class Reply<R extends TBase<?, ?>> implements Responder<R> {
         }
     }
 
+    @Override
+    public boolean isDisconnected() {
+        return !channel.isActive();
+    }
+
     /** True for the first answer, if its connection is still open. */
     private boolean beginAnswer() {
-        if (!channel.isActive()) {
+        if (isDisconnected()) {
             drop();
         }
         return answered.compareAndSet(false, true);
