@@ -10,8 +10,10 @@ import dev.sluice.common.rpc.RpcClient;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.thrift.TBase;
 
@@ -58,6 +60,18 @@ final class Calls {
         return new Calls(table, hedging, context.primaryOnly());
     }
 
+    Calls during(Interest interest) {
+        return new Calls(table, hedging, context.during(interest));
+    }
+
+    /** Runs an operation whose requests stop when its future fails, also through the caller's {@code cancel} or {@code orTimeout}. */
+    <T> CompletableFuture<T> untilFailed(Function<Calls, CompletableFuture<T>> operation) {
+        AtomicBoolean isWanted = new AtomicBoolean(true);
+        CompletableFuture<T> result = operation.apply(during(isWanted::get));
+        FutureCallbacks.run(result, (value, failure) -> isWanted.set(failure == null));
+        return result;
+    }
+
     Calls atEpoch(long epoch) {
         return new Calls(table, hedging, context.at(new EpochReads(epoch)));
     }
@@ -102,7 +116,7 @@ final class Calls {
 
     /** Runs an operation of several requests with calls that are bound to one app. It starts over if the name moves meanwhile. */
     <T> CompletableFuture<T> onOneApp(BiFunction<Calls, Routing.Snapshot, CompletableFuture<T>> operation) {
-        return onOneApp(operation, RESTARTS_MAX);
+        return untilFailed(calls -> calls.onOneApp(operation, RESTARTS_MAX));
     }
 
     private <T> CompletableFuture<T> onOneApp(
@@ -144,7 +158,8 @@ final class Calls {
     <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> writeOnce(
             Rpc<Q, R> code, Q request, PartitionTarget target, Supplier<String> what, BooleanSupplier isWanted) {
         requireWritable(what);
-        return new PartitionCall<>(context, code, request, target, false, what).startWriteWhile(isWanted);
+        return new PartitionCall<>(context.during(isWanted::getAsBoolean), code, request, target, false, what)
+                .startWriteWithMargin();
     }
 
     /** Sends a one-way request to the server that the partition's reads go to, if the app that these calls are bound to still has the name. */

@@ -27,6 +27,7 @@ final class HedgedRead {
     private final Hedging.Policy policy;
     private final Routing routing;
     private final EventLoop loop;
+    private final Interest interest;
     private final long silenceMs;
     private final CompletableFuture<?> result;
     private final BiFunction<Routing.Place, HostPort, CompletableFuture<?>> backup;
@@ -51,6 +52,7 @@ final class HedgedRead {
         this.policy = policy;
         this.routing = context.routing();
         this.loop = context.loop();
+        this.interest = context.interest();
         this.result = result;
         this.backup = backup;
         ClientOptions options = context.options();
@@ -186,7 +188,7 @@ final class HedgedRead {
         Routing.Place place;
         HostPort server;
         synchronized (this) {
-            if (attempt == null || result.isDone()) {
+            if (attempt == null || result.isDone() || !interest.lasts()) {
                 return;
             }
             place = attempt.place();

@@ -12,7 +12,6 @@ import dev.sluice.wire.WireLong;
 import dev.sluice.wire.data.ScanResponse;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.apache.thrift.TBase;
 import org.jspecify.annotations.Nullable;
@@ -37,30 +36,45 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
             @Nullable EpochReads epoch,
             int appId,
             Hedging.@Nullable Policy hedging,
-            boolean mayBeStale) {
+            boolean mayBeStale,
+            Interest interest) {
         Context(Routing routing, RpcClient rpc, EventLoop loop, Pauses pauses, ClientOptions options) {
-            this(routing, rpc, loop, pauses, options, null, 0, null, true);
+            this(routing, rpc, loop, pauses, options, null, 0, null, true, Interest.LASTING);
         }
 
         Context withTimeoutMs(int timeoutMs) {
             return new Context(
-                    routing, rpc, loop, pauses, options.withTimeoutMs(timeoutMs), epoch, appId, hedging, mayBeStale);
+                    routing,
+                    rpc,
+                    loop,
+                    pauses,
+                    options.withTimeoutMs(timeoutMs),
+                    epoch,
+                    appId,
+                    hedging,
+                    mayBeStale,
+                    interest);
         }
 
         Context through(RpcClient transport) {
-            return new Context(routing, transport, loop, pauses, options, epoch, appId, hedging, mayBeStale);
+            return new Context(routing, transport, loop, pauses, options, epoch, appId, hedging, mayBeStale, interest);
         }
 
         Context at(EpochReads reads) {
-            return new Context(routing, rpc, loop, pauses, options, reads, appId, hedging, mayBeStale);
+            return new Context(routing, rpc, loop, pauses, options, reads, appId, hedging, mayBeStale, interest);
         }
 
         Context hedged(Hedging.Policy policy) {
-            return new Context(routing, rpc, loop, pauses, options, epoch, appId, policy, mayBeStale);
+            return new Context(routing, rpc, loop, pauses, options, epoch, appId, policy, mayBeStale, interest);
+        }
+
+        Context during(Interest other) {
+            Interest both = () -> interest.lasts() && other.lasts();
+            return new Context(routing, rpc, loop, pauses, options, epoch, appId, hedging, mayBeStale, both);
         }
 
         Context primaryOnly() {
-            return new Context(routing, rpc, loop, pauses, options, epoch, appId, null, false);
+            return new Context(routing, rpc, loop, pauses, options, epoch, appId, null, false, interest);
         }
 
         /** Returns the member for a stale read, or null if the read goes its usual way. */
@@ -74,7 +88,7 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
         }
 
         Context boundTo(int app) {
-            return new Context(routing, rpc, loop, pauses, options, epoch, app, hedging, mayBeStale);
+            return new Context(routing, rpc, loop, pauses, options, epoch, app, hedging, mayBeStale, interest);
         }
     }
 
@@ -93,7 +107,6 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
 
     private boolean refreshNext;
     private boolean isWrite;
-    private BooleanSupplier isWanted = () -> true;
     private long retryMarginMs;
     /** How an attempt of a write ended that may have been executed. No later refusal may replace this error. */
     private volatile @Nullable ErrorCode unknownOutcome;
@@ -128,12 +141,8 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
         return start();
     }
 
-    /**
-     * Starts a write that is attempted only while the condition holds. It is not retried in the last tenth of its timeout, when the outcome
-     * would probably be unknown.
-     */
-    CompletableFuture<R> startWriteWhile(BooleanSupplier condition) {
-        isWanted = condition;
+    /** Starts a write that is not retried in the last tenth of its timeout, when the outcome would probably be unknown. */
+    CompletableFuture<R> startWriteWithMargin() {
         retryMarginMs = context.options().timeoutMs() / 10;
         return startWrite();
     }
@@ -151,7 +160,7 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
 
     @Override
     public void resume() {
-        if (result.isDone()) {
+        if (result.isDone() || failIfUnwanted()) {
             return;
         }
         ask(
@@ -180,9 +189,16 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
         });
     }
 
-    private void send(int attempt, Routing.Snapshot snapshot) {
-        if (!isWanted.getAsBoolean()) {
+    private boolean failIfUnwanted() {
+        boolean isUnwanted = !context.interest().lasts();
+        if (isUnwanted) {
             fail(ErrorCode.ERR_TIMEOUT, "the caller has given up");
+        }
+        return isUnwanted;
+    }
+
+    private void send(int attempt, Routing.Snapshot snapshot) {
+        if (failIfUnwanted()) {
             return;
         }
         Routing.Place place = snapshot.place(target.partitionIn(snapshot));
@@ -300,7 +316,7 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
 
     /** Checks whether the primary has moved, because the attempt has had no reply for a while. */
     private void onSilence(int attempt, Routing.Place asked) {
-        if (!isInProgress(attempt)) {
+        if (!isInProgress(attempt) || (!isWrite && failIfUnwanted())) {
             return;
         }
         FutureCallbacks.run(context.routing().refresh(), (snapshot, failure) -> {

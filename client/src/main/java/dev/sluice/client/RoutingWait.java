@@ -37,6 +37,7 @@ final class RoutingWait implements Pauses.Paused {
                         result.complete(snapshot);
                     } else if (failure instanceof ClientException known
                             && context.routing().mayPass(known)
+                            && context.interest().lasts()
                             && context.loop().nowMs() + delayMs < deadlineMs) {
                         context.pauses().pause(delayMs, this);
                     } else {

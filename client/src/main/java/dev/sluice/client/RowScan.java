@@ -11,8 +11,10 @@ import java.util.NoSuchElementException;
 import java.util.Spliterator;
 import java.util.Spliterators;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
@@ -33,8 +35,11 @@ public final class RowScan implements Iterator<Row>, AutoCloseable {
     private CompletableFuture<List<Row>> upcoming;
     private Iterator<Row> batch = List.<Row>of().iterator();
     private boolean ended;
+    private volatile CompletableFuture<?> requested = CompletableFuture.completedFuture(null);
+    private final AtomicBoolean isWanted = new AtomicBoolean(true);
 
-    private RowScan(CompletableFuture<Opened> opened) {
+    private RowScan(Calls calls, Function<Calls, CompletableFuture<Opened>> open) {
+        CompletableFuture<Opened> opened = open.apply(calls.during(isWanted::get));
         cursors = opened.thenApply(Opened::cursors);
         upcoming = opened.thenApply(Opened::firstRows);
     }
@@ -43,12 +48,12 @@ public final class RowScan implements Iterator<Row>, AutoCloseable {
 
     /** Starts a scan of the app that has the name when the first rows are read. */
     static RowScan start(Calls calls, BiFunction<Calls, Routing.Snapshot, List<ScanCursor>> cursorsOf) {
-        return new RowScan(calls.onOneApp((bound, snapshot) -> open(cursorsOf.apply(bound, snapshot))));
+        return new RowScan(calls, own -> own.onOneApp((bound, snapshot) -> open(cursorsOf.apply(bound, snapshot))));
     }
 
     /** Starts a scan with cursors that are bound to one app. */
-    static RowScan of(List<ScanCursor> cursors) {
-        return new RowScan(open(cursors));
+    static RowScan of(Calls bound, Function<Calls, List<ScanCursor>> cursorsOf) {
+        return new RowScan(bound, own -> open(cursorsOf.apply(own)));
     }
 
     /** Reads one batch, without prefetching, and closes the cursor. */
@@ -67,11 +72,13 @@ public final class RowScan implements Iterator<Row>, AutoCloseable {
      * it with the iterator methods.
      */
     public CompletableFuture<List<Row>> nextBatch() {
-        return upcoming.thenApply(rows -> {
+        CompletableFuture<List<Row>> next = upcoming.thenApply(rows -> {
             ended |= rows.isEmpty();
             upcoming = ended ? CompletableFuture.completedFuture(List.of()) : cursors.thenCompose(RowScan::read);
             return rows;
         });
+        requested = next;
+        return next;
     }
 
     /**
@@ -127,6 +134,8 @@ public final class RowScan implements Iterator<Row>, AutoCloseable {
     public void close() {
         if (!ended) {
             ended = true;
+            // A prefetch could otherwise page through a whole table of expired or filtered rows.
+            FutureCallbacks.run(requested, (rows, failure) -> isWanted.set(false));
             // A cursor allows one request at a time, so close it after the request in flight.
             FutureCallbacks.run(
                     upcoming,

@@ -95,7 +95,12 @@ final class ScanCursor {
     private CompletableFuture<ScanResponse> requestBatch() {
         return contextId < 0
                 ? calls.scan(DataRpcs.GET_SCANNER, opening.deepCopy(), target, this::described)
-                : calls.scan(DataRpcs.SCAN, new ScanRequest().setContextId(contextId), target, this::described);
+                : calls.scan(DataRpcs.SCAN, new ScanRequest().setContextId(contextId), target, this::described)
+                        .whenComplete((reply, failure) -> {
+                            if (failure != null && !calls.context().interest().lasts()) {
+                                close();
+                            }
+                        });
     }
 
     private CompletableFuture<List<KeyValue>> take(ScanResponse reply) {

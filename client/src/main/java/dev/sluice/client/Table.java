@@ -330,7 +330,7 @@ public final class Table {
      * @param hashKey must not be empty
      */
     public CompletableFuture<MultiGetResult> multiGet(byte[] hashKey, MultiGetQuery query) {
-        return rowsOf(hashKey).page(query.toRequest(hashKey));
+        return calls.untilFailed(own -> new Table(own, fallback).rowsOf(hashKey).page(query.toRequest(hashKey)));
     }
 
     /**
@@ -368,8 +368,10 @@ public final class Table {
     public CompletableFuture<Long> removeRange(byte[] hashKey, ScanOptions which) {
         ScanOptions keys = which.keysOnly().batchRows(REMOVE_ROWS);
         Function<Calls, ScanCursor> cursor = cursorOf(hashKey, keys);
+        // The copy keeps a cancellation from stopping the writes halfway.
         return calls.primaryOnly()
-                .onOneApp((bound, snapshot) -> new RangeRemoval(bound, hashKey, cursor.apply(bound)).start());
+                .onOneApp((bound, snapshot) -> new RangeRemoval(bound, hashKey, cursor.apply(bound)).start())
+                .copy();
     }
 
     /**
@@ -489,10 +491,12 @@ public final class Table {
             int count = snapshot.partitionCount();
             int scans = Math.min(scansMax, count);
             return IntStream.range(0, scans)
-                    .mapToObj(scan -> RowScan.of(IntStream.range(0, count)
-                            .filter(index -> index % scans == scan)
-                            .mapToObj(index -> cursor(bound, index, options))
-                            .toList()))
+                    .mapToObj(scan -> RowScan.of(
+                            bound,
+                            own -> IntStream.range(0, count)
+                                    .filter(index -> index % scans == scan)
+                                    .mapToObj(index -> cursor(own, index, options))
+                                    .toList()))
                     .toList();
         });
     }
@@ -542,6 +546,10 @@ public final class Table {
     /** Returns the table's app id. */
     public CompletableFuture<Integer> appId() {
         return calls.routing().thenApply(Routing.Snapshot::appId);
+    }
+
+    Table during(Interest interest) {
+        return new Table(calls.during(interest), fallback);
     }
 
     Calls calls() {

@@ -87,6 +87,34 @@ class RowScanTest {
     }
 
     @Test
+    void aCancelledCountStopsAndReleasesItsScan() {
+        rows("k", 100);
+        cluster.delaysMs.put(cluster.primaryOf("k"), 10);
+        var count = orders.count(bytes("k"), ScanOptions.all().batchRows(2));
+        time.advance(25);
+
+        count.cancel(false);
+        time.advance(1_000);
+
+        assertThat(cluster.rpc.sentTo(cluster.primaryOf("k"), DataRpcs.SCAN)).isEqualTo(2);
+        assertThat(cluster.openScans()).isZero();
+    }
+
+    @Test
+    void aClosedScanStopsLookingForItsNextRow() {
+        cluster.answer(DataRpcs.GET_SCANNER, request -> new ScanResponse().setContextId(7));
+        cluster.answer(DataRpcs.SCAN, request -> new ScanResponse().setContextId(7));
+        cluster.delaysMs.put(cluster.primaryOf("k"), 10);
+        RowScan scan = orders.scan(partition, ScanOptions.all());
+        time.advance(25);
+
+        scan.close();
+        time.advance(1_000);
+
+        assertThat(cluster.rpc.sentTo(cluster.primaryOf("k"), DataRpcs.SCAN)).isEqualTo(2);
+    }
+
+    @Test
     void aScanOfTheTableCrossesItsPartitions() {
         for (int i = 0; i < 20; i++) {
             rows("k" + i, 1);
