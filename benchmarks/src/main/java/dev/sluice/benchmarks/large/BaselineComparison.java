@@ -96,6 +96,17 @@ final class BaselineComparison {
         });
     }
 
+    void killedJob(RealisticTable data) throws IOException, StoppedException {
+        Path export = bench.export(data);
+        ours.loadTable(export, Entities.APP);
+        theirs.loadTable(export, Entities.APP);
+        ours.restartWithCache(theirs.shrinkCache());
+        bench.progress("killing a job of %,d pipelines of %d reads", KilledJob.PIPELINES, KilledJob.READS);
+        double own = new KilledJob(ours, data).run();
+        double other = new KilledJob(theirs, data).run();
+        bench.report(own / other, "killed job, replica server's CPU time ÷ baseline (%.2f s and %.2f s)", own, other);
+    }
+
     void singleReads(RealisticTable data) throws IOException, StoppedException {
         Path export = bench.export(data);
         ours.loadTable(export, Entities.APP);

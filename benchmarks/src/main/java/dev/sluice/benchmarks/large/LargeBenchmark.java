@@ -42,6 +42,7 @@ import picocli.CommandLine.Spec;
             "baseline: loads of six kinds of table, and uncached reads, against the tool and the servers of --baseline.",
             "compacted: the size of those tables after a full compaction, and their cached and uncached reads against --baseline.",
             "single: unpipelined reads through the gateway, against --baseline.",
+            "killed: the reads of a Redis job that is killed with 2,000 pipelines outstanding, against --baseline.",
             "",
             "Needs Linux, DuckDB, Kvrocks, fio and vmtouch, which bin/sluice installs. The exit code is 1 if a value is wrong."
         },
@@ -101,13 +102,14 @@ public final class LargeBenchmark implements Callable<Integer> {
         KINDS,
         BASELINE,
         COMPACTED,
-        SINGLE;
+        SINGLE,
+        KILLED;
 
         /** Where elapsed time counts, tools have the lowest priority, because they would not share the cores of a real server. */
         int niceness() {
             return switch (this) {
                 case DISK, KVROCKS, REPLICAS, GROWTH -> 19;
-                case NIGHT, MONTH, CHECKPOINT, DUCKDB, KINDS, BASELINE, COMPACTED, SINGLE -> 0;
+                case NIGHT, MONTH, CHECKPOINT, DUCKDB, KINDS, BASELINE, COMPACTED, SINGLE, KILLED -> 0;
             };
         }
 
@@ -123,9 +125,10 @@ public final class LargeBenchmark implements Callable<Integer> {
         if (size.bytes() < BYTES_MIN || size.bytes() > BYTES_MAX) {
             throw new ParameterException(spec.commandLine(), "--size " + size + ": expected 50MiB to 512GiB");
         }
-        if (baseline != null && Collections.disjoint(parts, List.of(Part.BASELINE, Part.COMPACTED, Part.SINGLE))) {
+        if (baseline != null
+                && Collections.disjoint(parts, List.of(Part.BASELINE, Part.COMPACTED, Part.SINGLE, Part.KILLED))) {
             throw new ParameterException(
-                    spec.commandLine(), "--baseline: also add baseline, compacted or single to --parts");
+                    spec.commandLine(), "--baseline: also add baseline, compacted, single or killed to --parts");
         }
         long free = Files.createDirectories(parent).toFile().getUsableSpace();
         if (free < DISK_BYTES_PER_BYTE * size.bytes()) {
@@ -164,6 +167,7 @@ public final class LargeBenchmark implements Callable<Integer> {
                 case BASELINE -> BaselineComparison.run(bench, whole, baseline, BaselineComparison::loads);
                 case COMPACTED -> BaselineComparison.run(bench, whole, baseline, BaselineComparison::compactions);
                 case SINGLE -> BaselineComparison.run(bench, whole, baseline, BaselineComparison::singleReads);
+                case KILLED -> BaselineComparison.run(bench, whole, baseline, BaselineComparison::killedJob);
                 case GROWTH -> Growth.compareSizes(bench, fifth, RealisticTable.ofBytes(2 * size.bytes()));
             }
             new LocalFileSystem().deleteTree(bench.directory());

@@ -44,6 +44,7 @@ final class LargeCluster implements AutoCloseable {
     private final OneboxProcesses servers;
     private final SluiceClient client;
     private final ThreadTimes threads = new ThreadTimes();
+    private final ThreadTimes replicaThreads = new ThreadTimes();
     private boolean hasGateway;
 
     private LargeCluster(Workbench bench, OneboxLayout layout, int copies, String... jvmOptions) throws IOException {
@@ -240,6 +241,11 @@ final class LargeCluster implements AutoCloseable {
         all.forEach(threads::sample);
         return all.stream().mapToDouble(LargeCluster::cpuSeconds).sum()
                 - threads.seconds("C Compiler").getSum();
+    }
+
+    double replicaCompilerSeconds() {
+        pids().forEach(replicaThreads::sample);
+        return replicaThreads.seconds("C Compiler").getSum();
     }
 
     /** Sums a counter of {@code /proc/PID/io}, such as {@code rchar}, over the replica servers. */
