@@ -3,10 +3,13 @@ package dev.sluice.redis;
 import dev.sluice.client.ClientException;
 import dev.sluice.client.Entity;
 import dev.sluice.client.EntityQuery;
+import dev.sluice.client.Interest;
 import dev.sluice.client.Outcome;
+import dev.sluice.client.Row;
 import dev.sluice.client.Table;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.redis.command.CommandException;
+import dev.sluice.redis.command.Keyspace;
 import dev.sluice.redis.command.Reads;
 import dev.sluice.redis.command.Reply;
 import dev.sluice.redis.command.Step;
@@ -14,11 +17,13 @@ import dev.sluice.redis.resp.ReplyWriter;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -57,6 +62,7 @@ final class Batch implements Reads {
     private final List<EntitySlot> entitySlots = new ArrayList<>();
     private final Queue<CallSlot<?>> waitingCalls = new ArrayDeque<>();
     private int concurrentCalls = CONCURRENT_CALLS_MAX;
+    private String app = "";
     private int planned;
     private int kept;
     private int unfinished;
@@ -93,6 +99,9 @@ final class Batch implements Reads {
         private long bytes;
         private boolean isTooLarge;
 
+        /** Whether the command was answered, has failed or was dropped. The client's threads read it too. */
+        private volatile boolean isOver;
+
         Entry(int index, int firstSlot, long deadlineMs) {
             this.index = index;
             this.firstSlot = firstSlot;
@@ -101,7 +110,7 @@ final class Batch implements Reads {
     }
 
     /** The place for the result of one read. */
-    private class Slot<T> implements Supplier<T> {
+    private class Slot<T> implements Supplier<T>, Interest {
         final Entry entry = entries.get(entries.size() - 1);
 
         @Nullable
@@ -120,8 +129,13 @@ final class Batch implements Reads {
             return Objects.requireNonNull(result);
         }
 
+        @Override
+        public boolean lasts() {
+            return !entry.isOver;
+        }
+
         boolean isWanted() {
-            return !isDone && !isPostponed && entry.index < kept && !entry.isTooLarge;
+            return !isDone && lasts();
         }
 
         void succeed(T value, long size) {
@@ -186,17 +200,17 @@ final class Batch implements Reads {
     }
 
     private final class CallSlot<T> extends Slot<T> {
-        private final Supplier<CompletableFuture<T>> read;
+        private final Function<Interest, CompletableFuture<T>> read;
         private final ToLongFunction<T> size;
 
-        CallSlot(Supplier<CompletableFuture<T>> read, ToLongFunction<T> size) {
+        CallSlot(Function<Interest, CompletableFuture<T>> read, ToLongFunction<T> size) {
             this.read = read;
             this.size = size;
         }
 
         void start() {
             CompletableFuture<@Nullable T> running = CompletableFuture.completedFuture(this)
-                    .thenCompose(slot -> isWanted() ? read.get() : CompletableFuture.completedFuture(null));
+                    .thenCompose(slot -> isWanted() ? read.apply(this) : CompletableFuture.completedFuture(null));
             var unused = running.whenComplete((value, failure) -> worker.execute(() -> {
                 startCall();
                 if (failure != null) {
@@ -225,6 +239,15 @@ final class Batch implements Reads {
 
     int reads() {
         return slots.size();
+    }
+
+    /** The app of the last key that is read; empty if there is none. */
+    String app() {
+        return app;
+    }
+
+    boolean isStarted() {
+        return isStarted;
     }
 
     /** Whether the cluster has answered any read. */
@@ -262,11 +285,22 @@ final class Batch implements Reads {
         EntitySlot slot = new EntitySlot(table, query);
         slots.add(slot);
         entitySlots.add(slot);
+        app = table.name();
         return slot;
     }
 
     @Override
-    public <T> Supplier<T> call(Supplier<CompletableFuture<T>> read, ToLongFunction<T> size) {
+    public <T> Supplier<T> ofKey(
+            Keyspace.Key key,
+            Extent extent,
+            Function<NavigableMap<byte[], Row>, T> fromRows,
+            Supplier<Supplier<T>> separately) {
+        app = key.table().name();
+        return separately.get();
+    }
+
+    @Override
+    public <T> Supplier<T> call(Function<Interest, CompletableFuture<T>> read, ToLongFunction<T> size) {
         CallSlot<T> slot = new CallSlot<>(read, size);
         slots.add(slot);
         waitingCalls.add(slot);
@@ -274,7 +308,7 @@ final class Batch implements Reads {
     }
 
     @Override
-    public <T> Supplier<T> largeCall(Supplier<CompletableFuture<T>> read, ToLongFunction<T> size) {
+    public <T> Supplier<T> largeCall(Function<Interest, CompletableFuture<T>> read, ToLongFunction<T> size) {
         concurrentCalls = 1;
         return call(read, size);
     }
@@ -282,7 +316,7 @@ final class Batch implements Reads {
     @Override
     public <T> Supplier<T> cached(Supplier<CompletableFuture<T>> read) {
         cachedReads++;
-        return call(read, any -> 0);
+        return call(sharedWithOthers -> read.get(), any -> 0);
     }
 
     @Override
@@ -313,11 +347,7 @@ final class Batch implements Reads {
         };
     }
 
-    /** Does nothing if the batch has started. */
     void start(long nowMs) {
-        if (isStarted) {
-            return;
-        }
         isStarted = true;
         unfinished = slots.size();
         if (unfinished == 0) {
@@ -365,6 +395,7 @@ final class Batch implements Reads {
         waitingCalls.removeIf(slot -> slot.entry.deadlineMs <= latestDeadlineMs);
         for (Slot<?> slot : slots) {
             if (slot.entry.deadlineMs <= latestDeadlineMs) {
+                slot.entry.isOver = true;
                 slot.fail(timeout);
             }
         }
@@ -437,6 +468,7 @@ final class Batch implements Reads {
         }
         bytes -= entry.bytes;
         entry.bytes = 0;
+        entry.isOver = true;
     }
 
     private void finishRead() {

@@ -46,6 +46,19 @@ final class Connection extends ChannelInboundHandlerAdapter
     /** The assumed size of each result in a batch that has many more reads than any before. */
     private static final long FIRST_READ_BYTES = 1 << 20;
 
+    /** Longer than a round trip within a region. A more distant client that has gone is noticed at a later reply. */
+    private static final long PROBE_MS = 20;
+
+    /**
+     * A client that has gone looks like one that has only closed its sending side, until it is sent data: it then resets the connection,
+     * and the next write fails. So only one command runs after the end of the input, and its reply is sent in two writes.
+     */
+    private enum Presence {
+        ASSUMED,
+        DOUBTED,
+        PROBING
+    }
+
     /** When input arrived: by {@link #waitedMs}, and for the {@link WriteDeadline}. */
     private record Arrival(long forReads, WriteDeadline.Arrival forWrites) {}
 
@@ -69,6 +82,10 @@ final class Connection extends ChannelInboundHandlerAdapter
     /** The batch that runs, or that waits for its admission. */
     private @Nullable Batch running;
 
+    /** Null until that batch has its memory. */
+    private ReadWindow.@Nullable Place place;
+
+    private Presence presence = Presence.ASSUMED;
     private @Nullable WriteRound writing;
 
     /** The pending steps that write, and those of them that no round has taken. */
@@ -132,8 +149,53 @@ final class Connection extends ChannelInboundHandlerAdapter
         unparsed.clear();
         pending.clear();
         if (running != null) {
-            running.keepAtMost(0);
+            dropReads(running, 0);
         }
+    }
+
+    /** Stops the batch, except for its first commands if it has started. The dropped commands stay pending. */
+    private void dropReads(Batch batch, int keptCommands) {
+        if (batch.isStarted()) {
+            batch.keepAtMost(keptCommands);
+        } else {
+            running = null;
+            releaseAdmission();
+        }
+    }
+
+    private void releaseAdmission() {
+        account.onBatchEnded();
+        if (place != null) {
+            place.leave();
+            place = null;
+        }
+    }
+
+    /** A probe may end the connection, which must not stop the writes of a client that sends and closes at once. */
+    private boolean needsProbe() {
+        return presence == Presence.DOUBTED && (!deadline.hasWrite() || deadline.isAbandoned());
+    }
+
+    private void probe() {
+        presence = Presence.PROBING;
+        writer.drainWithoutLineFeed();
+        flush();
+        worker.loop.schedule(
+                PROBE_MS,
+                () -> runOrClose(() -> {
+                    send(new byte[] {'\n'}, 1);
+                    flush();
+                    // Deferred, like the close that follows a failed write.
+                    worker.execute(() -> {
+                        presence = Presence.ASSUMED;
+                        runOrClose(this::advance);
+                    });
+                }));
+    }
+
+    /** A single large command cannot be probed, so it lets the clients go first that certainly wait. */
+    private long yieldMs() {
+        return needsProbe() ? worker.timeoutMs : 0;
     }
 
     @Override
@@ -172,6 +234,11 @@ final class Connection extends ChannelInboundHandlerAdapter
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
         if (event instanceof ChannelInputShutdownEvent) {
             onClosed();
+            presence = presence == Presence.ASSUMED ? Presence.DOUBTED : presence;
+            if (running != null && needsProbe()) {
+                // In a pipeline that writes, there may be no time left to repeat the reads.
+                dropReads(running, deadline.hasWrite() ? running.size() : 1);
+            }
             finish();
         }
     }
@@ -256,10 +323,15 @@ final class Connection extends ChannelInboundHandlerAdapter
     public void onAdmitted() {
         worker.execute(() -> runOrClose(() -> {
             // The admitted batch may have timed out meanwhile.
-            if (isOpen() && running != null) {
-                running.start(waitedMs);
+            if (isOpen() && running != null && place == null) {
+                enterWindow(running);
             }
         }));
+    }
+
+    private void enterWindow(Batch batch) {
+        place = worker.window.enter(
+                batch.app(), batch.reads(), yieldMs(), () -> runOrClose(() -> batch.start(waitedMs)));
     }
 
     @Override
@@ -409,6 +481,7 @@ final class Connection extends ChannelInboundHandlerAdapter
         settle();
         return running == null
                 && writing == null
+                && presence != Presence.PROBING
                 && !pending.isEmpty()
                 && isOpen()
                 && account.mayRun(session.isAuthenticated(), isInputBlocked());
@@ -469,17 +542,17 @@ final class Connection extends ChannelInboundHandlerAdapter
             }
             batch.add(next.step(), next.arrival().forReads());
             hasFailedWrite |= next.step() instanceof WriteStep write && write.hasFailed();
-            if (batch.size() >= batchCommands || batch.isFull()) {
+            if (batch.size() >= batchCommands || batch.isFull() || needsProbe()) {
                 break;
             }
         }
         running = batch;
         deadline.onRun(batch.reads());
-        if (!answerIfOverdue(batch) && account.admitOrQueue(expectedBytes(batch))) {
+        if (!answerIfOverdue(batch) && account.admitOrQueue(expectedBytes(batch), yieldMs())) {
             if (batch.reads() == 0) {
                 answer(batch);
             } else {
-                batch.start(waitedMs);
+                enterWindow(batch);
             }
         }
     }
@@ -512,10 +585,14 @@ final class Connection extends ChannelInboundHandlerAdapter
         boolean wasAdvancing = isAdvancing;
         isAdvancing = true;
         int answered = isOpen() && !batch.isPostponed() ? batch.write(writer) : 0;
-        writer.drain();
+        if (answered > 0 && answered < pending.size() && needsProbe()) {
+            probe();
+        } else {
+            writer.drain();
+        }
         isAdvancing = wasAdvancing;
         settle();
-        account.onBatchEnded();
+        releaseAdmission();
         for (int i = 0; i < answered && !pending.isEmpty(); i++) {
             Pending done = pending.remove();
             pendingBytes -= done.bytes();
@@ -529,7 +606,7 @@ final class Connection extends ChannelInboundHandlerAdapter
         if (batch.isPostponed()) {
             return;
         }
-        if (answered < batch.size()) {
+        if (answered < batch.size() || presence == Presence.PROBING) {
             batchCommands = answered;
         } else if (answered >= batchCommands) {
             batchCommands = Math.min(flow.limits().pipelineCommands(), isSmall ? 8 * answered : answered);

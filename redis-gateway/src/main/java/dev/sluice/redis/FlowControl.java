@@ -233,8 +233,12 @@ final class FlowControl {
             return usage.unsent() <= SMALL_BYTES || (isInputBlocked && usage.unsent() < limits.replyBytes());
         }
 
-        /** Returns true if a batch with results of about this size may start at once, and otherwise queues it. */
-        boolean admitOrQueue(long expectedBytes) {
+        /**
+         * Returns true if a batch with results of about this size may start at once, and otherwise queues it.
+         *
+         * @param yieldMs batches that arrive within this time go first
+         */
+        boolean admitOrQueue(long expectedBytes, long yieldMs) {
             if (expectedBytes <= SMALL_BYTES && usage.unsent() <= SMALL_BYTES) {
                 return true;
             }
@@ -242,7 +246,7 @@ final class FlowControl {
             synchronized (FlowControl.this) {
                 if (!isClosed) {
                     expected = expectedBytes;
-                    dueMs = clock.nowMs() + expectedBytes / BYTES_PER_YIELDED_MS;
+                    dueMs = clock.nowMs() + yieldMs + expectedBytes / BYTES_PER_YIELDED_MS;
                     queue.add(this);
                     admit();
                 }

@@ -2,6 +2,7 @@ package dev.sluice.redis;
 
 import dev.sluice.client.EntityQuery;
 import dev.sluice.client.EntityWriter;
+import dev.sluice.client.Interest;
 import dev.sluice.client.Table;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.redis.command.Commands;
@@ -29,6 +30,7 @@ final class Worker {
     final Commands commands;
     final GatewayMetrics metrics;
     final ResendWarning resendWarning;
+    final ReadWindow window;
     final long timeoutMs;
 
     /** 0 if it depends on the client. */
@@ -51,6 +53,7 @@ final class Worker {
         this.writeTimeoutMs = writeTimeoutMs;
         this.resendWarning = resendWarning;
         this.loop = loop;
+        this.window = new ReadWindow(loop);
         this.keyspace = keyspace;
         this.commands = commands;
         this.metrics = metrics;
@@ -88,7 +91,8 @@ final class Worker {
             queries.add(slot.query);
         }
         metrics.batchReads.increment();
-        table.forEachEntity(queries, (outcome, position) -> {
+        Interest ofAny = () -> slots.stream().anyMatch(Interest::lasts);
+        ofAny.limit(table).forEachEntity(queries, (outcome, position) -> {
             if (loop.inLoop()) {
                 slots.get(position).complete(outcome);
             } else {

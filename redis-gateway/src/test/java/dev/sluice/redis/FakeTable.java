@@ -29,17 +29,19 @@ import dev.sluice.wire.data.GetEntitiesRequest;
 import dev.sluice.wire.data.GetEntitiesResponse;
 import dev.sluice.wire.data.MultiGetRequest;
 import dev.sluice.wire.data.MultiGetResponse;
+import dev.sluice.wire.data.ScanResponse;
 import dev.sluice.wire.data.TtlResponse;
 import dev.sluice.wire.data.WriteEntitiesRequest;
 import dev.sluice.wire.data.WriteEntitiesResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.apache.thrift.TBase;
 
 /**
  * A cluster with one table, whose two partitions have a server each. A hash key such as {@code 300.x} has a string of 300 bytes. All replies
- * share one link, and arrive in order.
+ * share one link, and arrive in order. A scan finds only expired rows, without end.
  */
 final class FakeTable implements RpcClient {
     static final HostPort META = new HostPort("127.0.0.1", 1);
@@ -60,6 +62,9 @@ final class FakeTable implements RpcClient {
 
     /** Added to each reply to a write. */
     long writeDelayMs;
+
+    /** The requested entities of batch reads, and all other read requests. */
+    long reads;
 
     long readDelayMs;
     boolean isThrottled;
@@ -102,6 +107,10 @@ final class FakeTable implements RpcClient {
         if (bytesOf(request) > REPLY_BYTES_MAX) {
             return CompletableFuture.failedFuture(new RpcException(ErrorCode.ERR_INVALID_DATA, "too large"));
         }
+        boolean isScan = rpc.equals(DataRpcs.GET_SCANNER) || rpc.equals(DataRpcs.SCAN);
+        reads += isScan || request instanceof MultiGetRequest
+                ? 1
+                : hashKeysOf(request).count();
         WriteEntitiesResponse written = new WriteEntitiesResponse();
         if (request instanceof WriteEntitiesRequest write) {
             if (isOverQuota && write.getOperations().stream().anyMatch(EntityOperations::addsData)) {
@@ -122,9 +131,13 @@ final class FakeTable implements RpcClient {
                     linkFreeMs + 1 - loop.nowMs() + (written.getResultsSize() > 0 ? writeDelayMs : readDelayMs), () -> {
                         timeout.cancel();
                         reply.complete((R)
-                                (request instanceof MultiGetRequest
-                                        ? new MultiGetResponse().setKvs(List.of())
-                                        : request instanceof GetEntitiesRequest batch ? entities(batch) : written));
+                                (isScan
+                                        ? new ScanResponse().setKvs(List.of()).setContextId(1)
+                                        : request instanceof MultiGetRequest
+                                                ? new MultiGetResponse().setKvs(List.of())
+                                                : request instanceof GetEntitiesRequest batch
+                                                        ? entities(batch)
+                                                        : written));
                     });
         }
         return reply;
@@ -148,13 +161,15 @@ final class FakeTable implements RpcClient {
         if (request instanceof WriteEntitiesRequest write) {
             return 10_000L * write.getOperationsSize(); // writes are slow
         }
+        return hashKeysOf(request).mapToLong(FakeTable::valueBytes).sum();
+    }
+
+    private static Stream<Blob> hashKeysOf(TBase<?, ?> request) {
         return request instanceof GetEntitiesRequest batch
                 ? batch.getParts().stream()
                         .flatMap(part -> part.getGroups().stream())
                         .flatMap(group -> group.getHashKeys().stream())
-                        .mapToLong(FakeTable::valueBytes)
-                        .sum()
-                : 0;
+                : Stream.empty();
     }
 
     private static int valueBytes(Blob hashKey) {

@@ -156,6 +156,8 @@ final class SimulatedGateway implements EventLoop, AutoCloseable {
         private ByteBuf unsent;
         private long unreadBytes;
         private int contentLeft;
+        private boolean isDead;
+        private long resetMs = Long.MAX_VALUE;
 
         /** The first line of each reply and of each element. */
         final List<String> replies = new ArrayList<>();
@@ -185,6 +187,12 @@ final class SimulatedGateway implements EventLoop, AutoCloseable {
             channel.pipeline().fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE);
         }
 
+        /** Ends like a killed process, whose socket answers the next data with a reset. Only later writes fail. */
+        void die() {
+            isDead = true;
+            shutDownOutput();
+        }
+
         boolean hasSentAll() {
             return !unsent.isReadable();
         }
@@ -195,6 +203,12 @@ final class SimulatedGateway implements EventLoop, AutoCloseable {
 
         @Override
         public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+            if (nowMs >= resetMs) {
+                ((ByteBuf) message).release();
+                promise.tryFailure(new ClosedChannelException());
+                return;
+            }
+            resetMs = isDead ? nowMs + 1 : resetMs;
             unread.add(new Write((ByteBuf) message, promise));
             unreadBytes += ((ByteBuf) message).readableBytes();
         }

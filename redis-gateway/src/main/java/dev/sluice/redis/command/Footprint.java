@@ -2,6 +2,7 @@ package dev.sluice.redis.command;
 
 import dev.sluice.client.Entity;
 import dev.sluice.client.EntityQuery;
+import dev.sluice.client.Interest;
 import dev.sluice.client.Row;
 import dev.sluice.client.Table;
 import java.util.ArrayList;
@@ -67,13 +68,13 @@ public final class Footprint implements Reads {
     }
 
     @Override
-    public <T> Supplier<T> call(Supplier<CompletableFuture<T>> read, ToLongFunction<T> bytes) {
+    public <T> Supplier<T> call(Function<Interest, CompletableFuture<T>> read, ToLongFunction<T> bytes) {
         readsAllKeys = true;
         return Footprint::noResult;
     }
 
     @Override
-    public <T> Supplier<T> largeCall(Supplier<CompletableFuture<T>> read, ToLongFunction<T> bytes) {
+    public <T> Supplier<T> largeCall(Function<Interest, CompletableFuture<T>> read, ToLongFunction<T> bytes) {
         return call(read, bytes);
     }
 

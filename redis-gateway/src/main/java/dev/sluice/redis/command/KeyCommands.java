@@ -78,13 +78,14 @@ final class KeyCommands {
         // Unlike a count, a multi-get can be hedged.
         MultiGetQuery names = MultiGetQuery.all().from(EMPTY, false).keysOnly().maxBytes(NAMES_BYTES_MAX);
         Supplier<Supplier<Long>> separately = () -> reads.call(
-                () -> key.table()
-                        .multiGet(key.hashKey(), names)
+                key,
+                view -> view.table()
+                        .multiGet(view.hashKey(), names)
                         .thenCompose(result -> result.complete()
                                 ? CompletableFuture.completedFuture(
                                         (long) result.cells().size())
-                                : key.table()
-                                        .count(key.hashKey(), ScanOptions.all().from(EMPTY, false))),
+                                : view.table()
+                                        .count(view.hashKey(), ScanOptions.all().from(EMPTY, false))),
                 any -> 0);
         Supplier<Long> count = reads.ofKey(
                 key,
@@ -101,7 +102,7 @@ final class KeyCommands {
                 key,
                 Reads.Extent.FIRST_ROW,
                 rows -> rows.values().stream().findFirst().map(Row::expiryUnixSeconds),
-                () -> reads.call(() -> expiryOf(key), any -> 0));
+                () -> reads.call(key, view -> expiryOf(view), any -> 0));
         return out -> out.integer(form.of(expiry.get().orElse(null), clock.wallMs(), roundsDown));
     }
 
@@ -118,7 +119,7 @@ final class KeyCommands {
                 key,
                 Reads.Extent.ALL_ROWS,
                 KeyCommands::expiriesIn,
-                () -> reads.call(() -> expiriesOf(key, fields), found -> 64L * found.size()));
+                () -> reads.call(key, view -> expiriesOf(view, fields), found -> 64L * found.size()));
         return out -> {
             Map<byte[], Long> found = expiries.get();
             out.array(fields.size());
@@ -143,17 +144,19 @@ final class KeyCommands {
 
     private Supplier<Optional<String>> readTypeSeparately(Keyspace.Key key, Reads reads) {
         if (key.hashKey().length == 0) {
-            return reads.call(() -> expiryOf(key).thenApply(expiry -> expiry.map(any -> typeOf(EMPTY))), any -> 0);
+            return reads.call(
+                    key, view -> expiryOf(view).thenApply(expiry -> expiry.map(any -> typeOf(EMPTY))), any -> 0);
         }
         MultiGetQuery first = MultiGetQuery.all().maxRows(1).keysOnly();
         return reads.call(
-                () -> key.table().multiGet(key.hashKey(), first).thenCompose(result -> {
+                key,
+                view -> view.table().multiGet(view.hashKey(), first).thenCompose(result -> {
                     // The server may have reached its limit among expired rows.
                     boolean isKnown = result.complete() || !result.cells().isEmpty();
                     return isKnown
                             ? CompletableFuture.completedFuture(
                                     result.cells().stream().findFirst().map(cell -> typeOf(cell.sortKey())))
-                            : firstRow(key).thenApply(found -> found.map(row -> typeOf(row.sortKey())));
+                            : firstRow(view).thenApply(found -> found.map(row -> typeOf(row.sortKey())));
                 }),
                 any -> 0);
     }

@@ -1,6 +1,7 @@
 package dev.sluice.redis.command;
 
 import dev.sluice.client.ClientException;
+import dev.sluice.client.Interest;
 import dev.sluice.client.Row;
 import dev.sluice.client.ScanOptions;
 import dev.sluice.common.ErrorCode;
@@ -48,6 +49,7 @@ final class KeyScan {
     private final int count;
     private final List<byte[]> keys = new ArrayList<>();
     private NavigableSet<String> apps = new TreeSet<>();
+    private Interest interest = Interest.LASTING;
     private boolean areAppsListed;
     private @Nullable Position position;
     private int examined;
@@ -75,7 +77,8 @@ final class KeyScan {
         return examinedBytes;
     }
 
-    CompletableFuture<KeyScan> read(Position from) {
+    CompletableFuture<KeyScan> read(Interest ofCommand, Position from) {
+        interest = ofCommand;
         byte[] prefix = pattern.prefix();
         Optional<String> named = keyspace.appWith(prefix);
         areAppsListed = named.isEmpty();
@@ -130,7 +133,7 @@ final class KeyScan {
 
     private CompletableFuture<Void> readBatch(Position at) {
         int rows = Math.min(ScanOptions.BATCH_ROWS_MAX, ROWS_PER_KEY * (count - examined));
-        return keyspace.table(at.app())
+        return interest.limit(keyspace.table(at.app()))
                 .partitionPage(
                         at.partition(),
                         at.hashKey(),

@@ -2,6 +2,7 @@ package dev.sluice.redis.command;
 
 import dev.sluice.client.Entity;
 import dev.sluice.client.EntityQuery;
+import dev.sluice.client.Interest;
 import dev.sluice.client.Row;
 import dev.sluice.client.Table;
 import java.util.NavigableMap;
@@ -34,12 +35,19 @@ public interface Reads {
     /**
      * Adds a read that cannot be part of a batch read.
      *
+     * @param read must limit its tables by the interest, which ends when the command has failed or its client has gone
      * @param bytes tells the memory that a result occupies
      */
-    <T> Supplier<T> call(Supplier<CompletableFuture<T>> read, ToLongFunction<T> bytes);
+    <T> Supplier<T> call(Function<Interest, CompletableFuture<T>> read, ToLongFunction<T> bytes);
+
+    /** Adds a call that reads one key, through the view of the key that it is given. */
+    default <T> Supplier<T> call(
+            Keyspace.Key key, Function<Keyspace.Key, CompletableFuture<T>> read, ToLongFunction<T> bytes) {
+        return call(interest -> read.apply(new Keyspace.Key(interest.limit(key.table()), key.hashKey())), bytes);
+    }
 
     /** Like {@link #call}, for a read that holds much memory while it runs. The calls of its batch then run one at a time. */
-    <T> Supplier<T> largeCall(Supplier<CompletableFuture<T>> read, ToLongFunction<T> bytes);
+    <T> Supplier<T> largeCall(Function<Interest, CompletableFuture<T>> read, ToLongFunction<T> bytes);
 
     /** Like {@link #call}, for a small result that may come from a cache, and so does not show that the cluster works. */
     <T> Supplier<T> cached(Supplier<CompletableFuture<T>> read);

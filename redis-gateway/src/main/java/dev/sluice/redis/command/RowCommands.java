@@ -119,7 +119,7 @@ final class RowCommands {
         Keyspace.Key key = keyspace.resolve(args.get(1));
         // With repetitions, the reply may be much larger than the hash.
         Supplier<Supplier<List<Cell>>> separately = () -> reads.largeCall(
-                () -> key.table()
+                interest -> interest.limit(key.table())
                         .getEntities(List.of(EntityQuery.all(key.hashKey())))
                         .thenApply(entities -> choose(fieldsOf(entities.get(0)), count)),
                 fields -> fields.stream()

@@ -50,7 +50,7 @@ final class ScanCommands {
         KeyScan.Position from =
                 cursor == 0 ? KeyScan.Position.startOf("") : cursors.find(cursor, KeyScan.Position.class);
         KeyScan scan = new KeyScan(keyspace, selection.pattern(), selection.type(), selection.count());
-        Supplier<KeyScan> page = reads.largeCall(() -> scan.read(from), KeyScan::bytes);
+        Supplier<KeyScan> page = reads.largeCall(interest -> scan.read(interest, from), KeyScan::bytes);
         return out -> {
             out.array(2);
             out.bulk(Long.toString(cursors.advance(cursor, page.get().position())));
@@ -60,7 +60,8 @@ final class ScanCommands {
 
     Reply keys(Arguments args, Reads reads) {
         KeyScan scan = new KeyScan(keyspace, new Glob(args.get(1)), null, KEYS_MAX + 1);
-        Supplier<KeyScan> page = reads.largeCall(() -> scan.read(KeyScan.Position.startOf("")), KeyScan::bytes);
+        Supplier<KeyScan> page =
+                reads.largeCall(interest -> scan.read(interest, KeyScan.Position.startOf("")), KeyScan::bytes);
         return out -> {
             if (page.get().position() == null) {
                 writeAll(page.get().keys(), out);
@@ -81,7 +82,8 @@ final class ScanCommands {
         }
         Keyspace.Key key = keyspace.resolve(name);
         Supplier<Supplier<MultiGetResult>> separately = () -> reads.call(
-                () -> readFields(key, from.field(), selection),
+                key,
+                view -> readFields(view, from.field(), selection),
                 result -> result.cells().stream()
                         .mapToLong(cell -> (long) cell.sortKey().length + cell.value().length)
                         .sum());

@@ -3,6 +3,7 @@ package dev.sluice.redis.command;
 import dev.sluice.client.Entity;
 import dev.sluice.client.EntityQuery;
 import dev.sluice.client.EntityWriter;
+import dev.sluice.client.Interest;
 import dev.sluice.client.Row;
 import dev.sluice.client.RowScan;
 import dev.sluice.client.ScanOptions;
@@ -128,7 +129,8 @@ final class Transaction implements Step {
                 extent,
                 rows -> List.copyOf(rows.values()),
                 () -> reads.call(
-                        () -> scan(key, extent),
+                        key,
+                        view -> scan(view, extent),
                         rows -> rows.stream().mapToLong(Transaction::bytesOf).sum()));
     }
 
@@ -234,12 +236,12 @@ final class Transaction implements Step {
         }
 
         @Override
-        public <T> Supplier<T> call(Supplier<CompletableFuture<T>> read, ToLongFunction<T> bytes) {
+        public <T> Supplier<T> call(Function<Interest, CompletableFuture<T>> read, ToLongFunction<T> bytes) {
             return reads.call(read, bytes);
         }
 
         @Override
-        public <T> Supplier<T> largeCall(Supplier<CompletableFuture<T>> read, ToLongFunction<T> bytes) {
+        public <T> Supplier<T> largeCall(Function<Interest, CompletableFuture<T>> read, ToLongFunction<T> bytes) {
             return reads.largeCall(read, bytes);
         }
 

@@ -96,6 +96,12 @@ public final class ReplyWriter {
         size = 0;
     }
 
+    /** Like {@link #drain} right after a reply, but omits the line feed that ends every reply. The caller must send it. */
+    public void drainWithoutLineFeed() {
+        size--;
+        drain();
+    }
+
     private void line(char type, String text) {
         reserve(1);
         buffer[size++] = (byte) type;
