@@ -10,7 +10,7 @@ include "base.thrift"
 // ---- Every connection between servers begins with this (SLUICE_HELLO)
 
 // The newest format version that this release reads. docs/reference/formats.md lists what each version introduced.
-const i32 FORMAT_VERSION = 12
+const i32 FORMAT_VERSION = 13
 
 struct Hello {
     1: i32 formatVersion;            // the version that the sender writes

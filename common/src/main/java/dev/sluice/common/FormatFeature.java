@@ -115,6 +115,10 @@ public enum FormatFeature {
     DEFAULT_TTL_MODES(12),
     /** The load history identifies a finished set by its rows, and not only by its build. */
     SET_CONTENTS(12),
+    /** App checkpoints, and the history of their loads, record when the checkpoint ended. */
+    CHECKPOINT_ENDS(13),
+    /** Replicas drop a generation that a reload of its export has renewed, instead of the generation before it. */
+    RENEWED_GENERATIONS(13),
     ;
 
     private final int since;
