@@ -166,6 +166,7 @@ struct AppInfo {
     1023: optional string overdue;      // which of its data is older than its envs allow
     1024: optional string quotaAdvice;  // what uses its quota, and how to free that
     1040: optional i64 unusedHistoryBytes; // the size of its write history, if that is large and no recent load needed it
+    1041: optional string unprovenRestarts; // which partitions recently restarted from a copy that may lack writes
 }
 
 struct CreateAppOptions {

@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Checks an app's data age, quota, write history and access lists, and who can read its files in a mounted store. */
+/** Checks an app's data age, elections, quota, write history and access lists, and who can read its files in a mounted store. */
 final class AppChecks {
     private AppChecks() {}
 
@@ -34,6 +34,13 @@ final class AppChecks {
                     app.getOverdue(),
                     "check its scheduled job; 'load_history --app " + app.getAppName()
                             + "' in the shell shows its loads"));
+        }
+        if (app.isSetUnprovenRestarts()) {
+            findings.add(
+                    Finding.warning(
+                            about,
+                            app.getUnprovenRestarts(),
+                            "nothing is missing if the servers had their latest data. Otherwise repeat those writes, or load an export from after the election with --mode replace, which also ends this warning; see 'No member has a proof' in docs/storage-faults.md"));
         }
         long quota = AppLimits.quotaBytes(app.getEnvs()).orElse(Long.MAX_VALUE);
         if (app.getQuotaUsedBytes() > quota) {

@@ -45,6 +45,12 @@ class DoctorChecksTest {
     }
 
     @Test
+    void warnsOfAnElectionWithoutProof() {
+        AppInfo app = new AppInfo().setAppName("users").setUnprovenRestarts("partition 2.0 elected a primary");
+        assertThat(AppChecks.of(app)).extracting(Finding::label).containsExactly("WARNING");
+    }
+
+    @Test
     void warnsOfAnUnusedWriteHistory() {
         AppInfo app = new AppInfo().setAppName("sessions").setEnvs(Map.of()).setQuotaUsedBytes(3L << 30);
         assertThat(AppChecks.of(app)).isEmpty();

@@ -11,7 +11,9 @@ import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.meta.state.Node;
 import dev.sluice.meta.state.Partition;
 import dev.sluice.replica.mutation.Change.RowChange;
+import dev.sluice.wire.admin.AppInfo;
 import dev.sluice.wire.admin.DrainNodeRequest;
+import dev.sluice.wire.admin.ListAppsRequest;
 import dev.sluice.wire.admin.SetMaxReplicaCountRequest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -217,6 +219,35 @@ final class MovedServersTest {
         clones.forEach(scenario::start);
         scenario.run(5_000);
         assertThat(scenario.diagnose()).hasSize(4).allMatch(reason -> reason.contains("the last run is not back"));
+    }
+
+    @Test
+    void everyLeaderReportsAnElectionWithoutProof() {
+        nodes.forEach(SimulatedNode::kill);
+        nodes.forEach(scenario::start);
+        scenario.requireEverywhere("row");
+        assertThat(listApp().isSetUnprovenRestarts()).isFalse();
+
+        List<SimulatedNode> clones = nodes.stream().map(cluster::addClone).toList();
+        scenario.put("later", 0);
+        nodes.forEach(SimulatedNode::kill);
+        cluster.journals().depose();
+        cluster.disableInternalChecks();
+        clones.forEach(scenario::start);
+        scenario.run(5_000);
+        cluster.journals().depose();
+        scenario.run(5_000);
+
+        assertThat(listApp().getUnprovenRestarts()).contains(FIRST.toString(), "without proof", "are missing");
+    }
+
+    private AppInfo listApp() {
+        List<AppInfo> apps = new ArrayList<>();
+        scenario.ask(AdminRpcs.LIST_APPS, new ListAppsRequest(), reply -> {
+            apps.addAll(reply.getInfos());
+            return reply.getErr();
+        });
+        return apps.get(0);
     }
 
     @Test

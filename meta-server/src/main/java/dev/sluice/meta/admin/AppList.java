@@ -77,6 +77,8 @@ final class AppList {
                         size, app.envs(), state.loadHistoryOf(app.id()).loads(), nowMs))
                 .ifPresent(size -> info.setUnusedHistoryBytes(size.getHistoryBytes()));
         rules.findWarning(app.envs()).ifPresent(info::setAccessWarning);
+        UnprovenRestarts.describe(state.partitionsOf(app.id()), state.loadHistoryOf(app.id()), nowMs)
+                .ifPresent(info::setUnprovenRestarts);
         DataAge.findOverdue(state, app, nowMs).ifPresent(info::setOverdue);
         return info;
     }
