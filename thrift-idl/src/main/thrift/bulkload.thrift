@@ -103,6 +103,7 @@ struct ControlBulkLoadRequest {
 struct ControlBulkLoadResponse {
     1: base.WireErrorCode err = {};
     2: optional string hintMsg;
+    1001: optional string warning;   // Sluice extension: what a pause means for clients
 }
 
 struct QueryBulkLoadRequest {
@@ -290,6 +291,7 @@ struct QueryLoadTargetResponse {
     50: optional string writesRefusal;  // with start: why that load would be refused, because it would lose client writes
     51: optional map<i64, i64> exportTimesMs;   // by generation: the time of the export or app checkpoint that filled it
     52: optional i64 oldestAsOfMs;      // earlier writes are in an app checkpoint or a replaced app; primaries have further limits
+    53: optional list<i64> repeatedGenerations; // those whose input the last replace has loaded again, unless a rollback followed
 }
 
 // Sluice extension, since format version 8: `sluice load` names the finished files of a set that it is still building, so that the replicas

@@ -479,6 +479,7 @@ struct PartitionDirective {
     41: optional i64 writesDatedSinceMs;                 // to the primary: the app's rows have no later write than this or its engine's last one
     50: optional WireTimeline timeline;                  // since format 11; absent: the partition's first timeline, with id 0
     51: optional bool membersServe;                      // with a timeline, to a non-member: a copy outside it is to be set aside
+    52: optional map<i64, i64> renewals;                 // since format 13, by generation: if this load replaces it, it is dropped at once
 }
 
 struct Directives {

@@ -27,6 +27,8 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Non-blocking admin client for apps, nodes, bulk loads and remote commands. Every method that contacts a server returns a future
@@ -60,6 +62,8 @@ import java.util.concurrent.CompletableFuture;
  * server.
  */
 public final class AsyncAdminClient {
+    private static final Logger LOG = LoggerFactory.getLogger(AsyncAdminClient.class);
+
     private final AdminCalls calls;
     private final AppRequests apps;
     private final NodeRequests nodes;
@@ -451,7 +455,9 @@ public final class AsyncAdminClient {
      * cluster has not been upgraded to a release that enforces them. The size guard's verdict is the result of the load.
      */
     public CompletableFuture<Void> startBulkLoad(LoadSource source, LoadConditions conditions) {
-        return loads.sendLoad(source, conditions, new ExportCheck(), false).thenAccept(reply -> {});
+        return loads.sendLoad(source, conditions, new ExportCheck(), false)
+                .thenAccept(reply -> OperationTracker.findHoldWarning(source.app(), source.mode(), conditions)
+                        .ifPresent(LOG::warn));
     }
 
     /**
@@ -528,7 +534,8 @@ public final class AsyncAdminClient {
      * {@code ERR_INVALID_STATE} if the load's state does not allow the change.
      */
     public CompletableFuture<Void> controlBulkLoad(String app, BulkLoadControlType type) {
-        return loads.controlBulkLoad(app, type);
+        return loads.controlBulkLoad(app, type)
+                .thenAccept(reply -> Optional.ofNullable(reply.getWarning()).ifPresent(LOG::warn));
     }
 
     /**

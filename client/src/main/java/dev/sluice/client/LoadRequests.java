@@ -90,14 +90,13 @@ record LoadRequests(AdminCalls calls) {
                 PublishBulkLoadResponse::getHintMsg);
     }
 
-    CompletableFuture<Void> controlBulkLoad(String app, BulkLoadControlType type) {
+    CompletableFuture<ControlBulkLoadResponse> controlBulkLoad(String app, BulkLoadControlType type) {
         return calls.callOnce(
-                        type + " bulk load of app '" + app + "'",
-                        AdminRpcs.CONTROL_BULK_LOAD,
-                        new ControlBulkLoadRequest().setAppName(app).setType(type),
-                        ControlBulkLoadResponse::getErr,
-                        ControlBulkLoadResponse::getHintMsg)
-                .thenAccept(reply -> {});
+                type + " bulk load of app '" + app + "'",
+                AdminRpcs.CONTROL_BULK_LOAD,
+                new ControlBulkLoadRequest().setAppName(app).setType(type),
+                ControlBulkLoadResponse::getErr,
+                ControlBulkLoadResponse::getHintMsg);
     }
 
     CompletableFuture<List<LoadHistoryEntry>> loadHistory(String app) {

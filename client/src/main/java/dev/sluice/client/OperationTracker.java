@@ -12,8 +12,10 @@ import dev.sluice.wire.admin.QueryManualCompactRequest;
 import dev.sluice.wire.admin.QueryManualCompactResponse;
 import dev.sluice.wire.admin.StartBackupAppResponse;
 import dev.sluice.wire.admin.StartManualCompactResponse;
+import dev.sluice.wire.bulkload.BulkLoadControlType;
 import dev.sluice.wire.bulkload.ExportCheck;
 import dev.sluice.wire.bulkload.ExportVerdict;
+import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.bulkload.PublishBulkLoadResponse;
 import dev.sluice.wire.bulkload.QueryBulkLoadRequest;
 import dev.sluice.wire.bulkload.QueryBulkLoadResponse;
@@ -71,6 +73,24 @@ public final class OperationTracker {
                 new OperationId(source.app(), reply.getAppId(), reply.getLoadId()),
                 reply.isSizeGuarded(),
                 verdictOf(reply));
+    }
+
+    /** Replicas refuse the guarded writes that a load would discard unasked, and a hold can make that last for hours. */
+    public static Optional<String> findHoldWarning(String app, LoadMode mode, LoadConditions conditions) {
+        return mode == LoadMode.REPLACE
+                        && conditions.holds()
+                        && conditions.asOf().isEmpty()
+                        && !conditions.discardsWrites()
+                ? Optional.of(
+                        "Redis writes and entity deletes in app '" + app
+                                + "' fail for the whole hold, until this replace is published or canceled. To allow them, load with --as-of, which keeps them, or with --discard-writes")
+                : Optional.empty();
+    }
+
+    /** Pauses, resumes or cancels a load, and returns the meta leader's warning. */
+    public Optional<String> control(String app, BulkLoadControlType type) {
+        return Optional.ofNullable(
+                await(admin.loads().controlBulkLoad(app, type)).getWarning());
     }
 
     /** What a load would do. */

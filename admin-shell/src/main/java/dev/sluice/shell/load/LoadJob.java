@@ -124,6 +124,8 @@ final class LoadJob implements AutoCloseable {
             throws BuildException, SourceException, IOException, StoppedException {
         LoadStarter starting = new LoadStarter(cluster, settings, newApp, writer, clock);
         starter = starting;
+        OperationTracker.findHoldWarning(settings.app(), settings.mode(), settings.conditions())
+                .ifPresent(terminal::warn);
         // Usually there is no load to attach to, and the input is checksummed during the build.
         Optional<InputIdentity> identity =
                 !settings.isDryRun() && starting.hasLoadToAttach(writer.target()) ? input.identity() : Optional.empty();

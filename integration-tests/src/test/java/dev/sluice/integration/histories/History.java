@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.bulkload.load.Export;
 import dev.sluice.bulkload.load.KeepFrom;
+import dev.sluice.common.FormatFeature;
 import dev.sluice.integration.histories.RuleModel.Field;
 import dev.sluice.integration.histories.RuleModel.Generation;
 import dev.sluice.integration.histories.RuleModel.Kind;
@@ -426,6 +427,10 @@ final class History {
     private void renameRestored(Saved from) {
         long atMs = from.listed().atMs();
         LoadOrigin origin = new LoadOrigin("", nowMs, atMs, true, Export.at(atMs))
+                .withCheckpointEnd(
+                        FormatFeature.CHECKPOINT_ENDS.isIn(format)
+                                ? from.listed().endedAtMs()
+                                : 0)
                 .restoring(from.listed().served())
                 .guarding(from.isGuarded());
         rename(from.fields(), KeepFrom.UNSPECIFIED, origin, from.origin(), from.appId() != app.app.id(), false);
@@ -486,7 +491,7 @@ final class History {
         // Only the exports of the last replaced app are remembered.
         former.forEach((id, each) -> origins.put(id < 0 ? 0 : -id - 1, id < 0 ? new Origin(0, 0, 0, 0) : each));
         origins.put(nowMs, merges ? new Origin(filled.exportMs(), nowMs, 0, 0) : filled);
-        otherAppsWritesEndMs = load.isRestore() ? nowMs : rowsMs;
+        otherAppsWritesEndMs = load.isRestore() && !FormatFeature.CHECKPOINT_ENDS.isIn(format) ? nowMs : rowsMs;
         model.generations.clear();
         model.generations.add(new Generation(nowMs, set));
         app = next;

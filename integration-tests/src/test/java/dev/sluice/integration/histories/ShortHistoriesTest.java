@@ -113,6 +113,23 @@ final class ShortHistoriesTest {
     }
 
     @Test
+    void aRestoredAppLoadsTheExportsSinceItsCheckpoint() {
+        for (Step load : List.of(Step.REPLACE_OLD, Step.REPLACE_EARLIER, Step.MERGE_OLD)) {
+            play(
+                    FormatVersions.NEWEST,
+                    List.of(
+                            Step.REPLACE_NEW,
+                            Step.HDEL,
+                            Step.CHECKPOINT,
+                            Step.RENAME_RESTORED,
+                            Step.HSET_OTHER_FIELD,
+                            load,
+                            Step.REPLACE_NEW,
+                            Step.ROLLBACK_KEEPING));
+        }
+    }
+
+    @Test
     void theCheckFindsTheFaultsOfFormat11() {
         for (Step load : List.of(Step.REPLACE_NEW, Step.REPLACE_NEW_WITHOUT_ENTITY, Step.MERGE)) {
             List<Step> fault = List.of(Step.REPLACE_OLD, Step.EXPIRE, load, Step.HSET_OTHER_FIELD, Step.REPLACE_OLD);

@@ -183,13 +183,38 @@ class ExportAgeTest extends LoadCommandFixture {
     @Test
     void anExportIsNoLongerServedOnceARelativeTtlHasEnded() throws IOException {
         String file = write("ttl.csv", "hash_key,value,ttl\nshort,a,1\nlong,b,3600\nnever,c,\n");
-        String[] arguments = {file, "--mode=replace", asOf(1), "--if-newer", "-p", "1"};
+        long good = replace("good", 48, "-p=1").loadId();
+        String[] arguments = {file, "--mode=replace", asOf(1), "--if-newer", "--force"};
         long first = load(arguments).loadId();
         await().until(() -> client.table(app).count(ScanOptions.all()).join() == 2);
 
-        Run again = load(arguments);
+        Run again;
+        try (LogLines log = LogLines.ofReplicas()) {
+            again = load(arguments);
+            int replicas = client.admin().app(app).getMaxReplicaCount();
+            await().until(() -> log.containing("dropped generation " + first).size() == replicas);
+        }
         assertThat(again.loadId()).isGreaterThan(first);
-        assertThat(again.err()).containsOnlyOnce("so --if-newer loads again");
+        assertThat(again.err()).containsOnlyOnce("so --if-newer loads again").doesNotContain("rollback");
+
+        assertThat(shell(0, "rollback_bulk_load -w -a " + app)).contains("generation " + good);
+        assertRows("good", 10);
+    }
+
+    @Test
+    void aRollbackToTheSameExportNeedsItsGeneration() throws IOException {
+        long first = replace("bad", 24, "-p=1").loadId();
+        load(export("merged", 10)).exits(0);
+        replace("bad", 24).exits(0);
+        String rollBack = "rollback_bulk_load -w -a " + app;
+
+        assertThat(shell(1, rollBack)).contains("serves the same export", "--generation " + first);
+        assertThat(shell(0, rollBack + " -g " + first)).contains("WARNING");
+        assertRows("merged", 10);
+        shell(0, rollBack + " --hide-writes");
+
+        load(export("bad", 10), "--mode=replace").exits(0);
+        assertThat(shell(1, rollBack)).contains("serves the same export");
     }
 
     @Test

@@ -337,7 +337,7 @@ final class ReplaceTest {
 
     /** B.30: the checkpoint holds client writes that the restored app's history has never seen. */
     @Test
-    void b30TheHistoryOfARestoredAppDoesNotReachBeforeItsRestore() throws Exception {
+    void b30TheHistoryOfARestoredAppDoesNotReachBeforeItsCheckpoint() throws Exception {
         AdminClient admin = cluster.client().admin();
         cluster.create(app, 1, Map.of(KEEP_WRITES, "3600"));
         Instant asOf = awaitNextInstant();

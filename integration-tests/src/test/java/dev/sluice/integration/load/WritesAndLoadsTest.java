@@ -5,6 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.sluice.bulkload.fileset.BulkLoadInfo;
+import dev.sluice.bulkload.fileset.SavedApp;
+import dev.sluice.bulkload.load.KeepWrites;
 import dev.sluice.integration.redis.RespClient;
 import dev.sluice.integration.redis.TestGateway;
 import dev.sluice.shell.fileset.FilesetCommand;
@@ -13,9 +16,12 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -184,6 +190,75 @@ class WritesAndLoadsTest extends LoadCommandFixture {
         assertThat(shell(0, "query_bulk_load_status -a " + app))
                 .contains("the restored generation lacks")
                 .doesNotContain("at most");
+    }
+
+    @Test
+    void aRollbackPassesOverReloadsUnlessTheyDiscardedWrites() throws IOException {
+        loadTable("monday", REPLACE, now(), "-p=1").exits(0);
+        String tuesday = now();
+        for (String key : List.of("1", "2", "3")) {
+            loadTable("bad", REPLACE, tuesday).exits(0);
+            redis.call("HSET", key, "day", "written");
+        }
+        shell(0, "rollback_bulk_load -w --keep-writes -a " + app);
+        assertThat(List.of(day("1"), day("2"), day("3"), day("4")))
+                .containsExactly("written", "written", "written", "monday");
+
+        loadTable("monday", REPLACE, "--discard-writes").exits(0);
+        assertThat(shell(0, "rollback_bulk_load -w -a " + app)).contains("WARNING", "serves the same export");
+        assertThat(day("1")).isEqualTo("written");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"recorded", "listed", "file time"})
+    void aRestoredAppLoadsAnExportFromAfterItsCheckpoint(String sourceOfEnd) throws Exception {
+        loadTable("monday", REPLACE, now(), "-p=2").exits(0);
+        redis.call("HSET", "1", "day", "saved");
+        Path description = Path.of(checkpoint(app), "bulk_load_info");
+        BulkLoadInfo info = BulkLoadInfo.parse("", Files.readAllBytes(description));
+        SavedApp saved = info.savedApp().orElseThrow();
+        SortedMap<String, String> envs = new TreeMap<>(saved.envs());
+        if (!sourceOfEnd.equals("recorded")) {
+            // As written by 0.8.0 after a restore. The cluster lists no checkpoint with the lower id.
+            envs.put(KeepWrites.SAVED_END, "7:8");
+            long id = saved.epoch() - (sourceOfEnd.equals("listed") ? 0 : 1);
+            Files.write(
+                    description,
+                    info.withSavedApp(new SavedApp(id, saved.maxReplicaCount(), envs))
+                            .toJson());
+        }
+        Files.setLastModifiedTime(
+                description, FileTime.fromMillis(sourceOfEnd.equals("file time") ? System.currentTimeMillis() | 1 : 0));
+        String tuesday = now();
+        shell(0, "restore_app " + app + "_good --watch --from " + directory.resolve("backups"));
+        shell(0, "rename " + app + "_good " + app + " --replace --force");
+        redis.call("HSET", "2", "day", "written");
+
+        String duringCheckpoint = "--as-of=" + Instant.ofEpochMilli(saved.epoch() + 1);
+        assertThat(loadTable("early", REPLACE, duringCheckpoint).exits(4).err()).contains("reaches back only to");
+        loadTable("tuesday", REPLACE, tuesday, "--if-newer").exits(0);
+
+        assertThat(List.of(day("1"), day("2"))).containsExactly("tuesday", "written");
+        assertThat(client.admin().app(app).getEnvs()).doesNotContainKey(KeepWrites.SAVED_END);
+    }
+
+    @Test
+    void aHoldThatBlocksRedisWritesWarns() throws IOException {
+        String warning = "Redis writes and entity deletes";
+        assertThat(loadTable("monday", REPLACE, "--hold", "-p=1").exits(0).warnings())
+                .contains(warning);
+        assertThat(shell(0, "query_bulk_load_status -a " + app)).contains(warning);
+        shell(0, "publish_bulk_load -a " + app);
+
+        build("a", app, 1);
+        String start = "start_bulk_load -c onebox -p local_service --hold -a " + app + " -r "
+                + directory.resolve("built") + " ";
+        await().until(() -> client.admin().queryBulkLoad(app).isEnded());
+        for (String harmless : List.of("--mode=merge", REPLACE + " --discard-writes", REPLACE + " " + now())) {
+            assertThat(shell(0, start + harmless + " --dry-run")).doesNotContain(warning);
+        }
+        assertThat(shell(0, start + REPLACE)).contains("WARNING: " + warning);
+        shell(0, "cancel_bulk_load -a " + app);
     }
 
     private String checkpoint(String name) {

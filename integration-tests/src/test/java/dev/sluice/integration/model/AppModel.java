@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +37,9 @@ final class AppModel {
     /** The current generation, followed by the kept ones, most recently served first. */
     private final List<Long> generations = new ArrayList<>();
 
+    /** The rows that filled each generation. */
+    private final Map<Long, Map<String, String>> sets = new TreeMap<>();
+
     /** Counts events. */
     private long clock;
 
@@ -59,6 +63,10 @@ final class AppModel {
         Map<String, String> rows = new TreeMap<>();
         oracle.states().forEach((key, value) -> rows.compute(key, (same, none) -> value));
         return rows;
+    }
+
+    boolean repeatsPreviousSet() {
+        return Objects.equals(sets.get(generations.get(0)), sets.get(generations.get(1)));
     }
 
     int keptCount() {
@@ -102,6 +110,7 @@ final class AppModel {
             case BEHIND -> oracle.mergeBehind(set, value -> false);
             case REPLACE -> {
                 generations.add(0, now());
+                sets.put(generations.get(0), Map.copyOf(loaded.rows()));
                 oracle.replace(generations.get(0), set, time);
                 if (keptCount() > keptMax) {
                     generations.remove(keptCount());

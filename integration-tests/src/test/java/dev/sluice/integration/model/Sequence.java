@@ -39,6 +39,8 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
@@ -583,6 +585,13 @@ final class Sequence {
         String option = keepsWrites ? "--keep-writes" : hidesWrites ? "--hide-writes" : "";
         steps.add("roll back " + option);
         ShellResult result = cluster.shell("rollback_bulk_load " + option + " -a " + app);
+        Matcher advice = Pattern.compile("serves the same export.* add (--generation \\d+)")
+                .matcher(result.output());
+        if (advice.find()) {
+            steps.add("  to the same export");
+            assertThat(model.repeatsPreviousSet()).as(result.output()).isTrue();
+            result = cluster.shell("rollback_bulk_load " + option + " -a " + app + " " + advice.group(1));
+        }
         if (model.keptCount() == 0) {
             assertThat(result.code()).as(result.output()).isNotZero();
             assertThat(result.output()).contains("there is nothing to roll back to");

@@ -254,6 +254,7 @@ public final class CheckpointDriver implements StateListener, ReportListener, Au
                     run,
                     describe.digests(),
                     known.hasGuardedWrites.get(),
+                    leader.clock().medianMs(),
                     known.stop,
                     event -> post(known, event));
         } else if (effect instanceof RunEffect.RecordEnd record) {

@@ -13,6 +13,7 @@ import dev.sluice.bulkload.store.CheckpointDirectory;
 import dev.sluice.bulkload.store.GuardedStore;
 import dev.sluice.bulkload.store.Patience;
 import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.common.FormatFeature;
 import dev.sluice.meta.checkpoint.lifecycle.RunEffect.Scope;
 import dev.sluice.meta.checkpoint.lifecycle.RunEvent;
 import dev.sluice.meta.load.StoreExecutors;
@@ -58,12 +59,16 @@ final class CheckpointFiles implements AutoCloseable {
             CheckpointRun run,
             List<String> digests,
             boolean hasGuardedWrites,
+            long nowMs,
             StopSignal stop,
             Consumer<RunEvent> result) {
         App app = state.requireApp(run.appId());
         SortedMap<String, String> envs = new TreeMap<>(app.envs());
         if (hasGuardedWrites || state.loadHistoryOf(app.id()).servesRestoredWrites()) {
             envs.put(KeepWrites.SAVED_GUARD, "true");
+        }
+        if (FormatFeature.CHECKPOINT_ENDS.isIn(state.format())) {
+            envs.put(KeepWrites.SAVED_END, run.epoch() + ":" + nowMs);
         }
         BulkLoadInfo info = new BulkLoadInfo(BulkLoadInfo.UNBOUND, run.appName(), app.partitionCount())
                 .withSavedApp(new SavedApp(run.epoch(), app.maxReplicaCount(), envs));

@@ -131,9 +131,15 @@ public final class RestoreHandlers {
      * @param hasMarks whether it may contain deletion marks
      * @param described the set that its description claims to be
      * @param reached the sets in which its files really are; empty if the client may read them all
+     * @param endMs all writes in it precede this time; 0 if unknown
      */
     private record Found(
-            LoadSource source, BulkLoadInfo info, boolean hasMarks, StoredSet described, List<StoredSet> reached) {}
+            LoadSource source,
+            BulkLoadInfo info,
+            boolean hasMarks,
+            StoredSet described,
+            List<StoredSet> reached,
+            long endMs) {}
 
     private CompletableFuture<CreateAppResponse> start(Caller caller, long timeoutMs, StartRestoreRequest request) {
         return lookup.query(
@@ -150,7 +156,7 @@ public final class RestoreHandlers {
     }
 
     /** Blocks. */
-    private static Found find(BlockStores stores, StartRestoreRequest request, Permissions client)
+    private Found find(BlockStores stores, StartRestoreRequest request, Permissions client)
             throws SourceException, BlockStoreException {
         Place place = CheckpointHandlers.place(
                 stores, request.getPlace(), request.getProviderName(), request.getRestorePath());
@@ -166,7 +172,20 @@ public final class RestoreHandlers {
                 mayHaveMarks(set, info),
                 new StoredSet(
                         store.describe(location.directory()), location.cluster(), location.app(), info.savedApp()),
-                client.has(Right.ADMINISTER) ? List.of() : StoredSet.reachedFrom(store, location));
+                client.has(Right.ADMINISTER) ? List.of() : StoredSet.reachedFrom(store, location),
+                findEndMs(store, location, info));
+    }
+
+    /** Without a recorded end, the store dates the checkpoint: its description is written last, and a copy is later still. Blocks. */
+    private long findEndMs(BlockStore store, FileSetLocation location, BulkLoadInfo info) throws BlockStoreException {
+        long recordedMs = Restores.checkpointEndMs(leader.state(), info);
+        if (recordedMs != 0 || info.savedApp().isEmpty()) {
+            return recordedMs;
+        }
+        long writtenMs = store.modifiedAtMs(location.infoPath());
+        // Object stores and archives truncate the time to seconds.
+        long endMs = writtenMs % 1000 == 0 ? writtenMs + 1000 : writtenMs;
+        return writtenMs > 0 && endMs > info.savedApp().get().epoch() ? endMs : 0;
     }
 
     /** Earlier releases wrote to an object store under the app's full name, even where it is now shortened. */
@@ -285,6 +304,7 @@ public final class RestoreHandlers {
                 plan,
                 new LoadOrigin(caller.who(), nowMs, dataAtMs, true, Export.at(dataAtMs))
                         .restoring(served)
+                        .withCheckpointEnd(found.endMs)
                         .guarding(Restores.hasGuardedWrites(found.info)));
     }
 
@@ -292,6 +312,7 @@ public final class RestoreHandlers {
         SortedMap<String, String> envs =
                 new TreeMap<>(info.savedApp().map(SavedApp::envs).orElse(Collections.emptySortedMap()));
         envs.remove(KeepWrites.SAVED_GUARD);
+        envs.remove(KeepWrites.SAVED_END);
         // One-time compaction requests and kept epochs do not carry over to the restored app.
         envs.keySet()
                 .removeIf(env -> env.startsWith("manual_compact.once.")

@@ -7,6 +7,7 @@ import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.DataTimes;
 import dev.sluice.meta.state.LoadedExport;
 import dev.sluice.meta.state.MetaState;
+import dev.sluice.meta.state.Reloads;
 import dev.sluice.wire.bulkload.ExportCheck;
 import dev.sluice.wire.bulkload.ExportOrder;
 import dev.sluice.wire.bulkload.ExportVerdict;
@@ -43,11 +44,13 @@ public record ExportComparison(ServedData served, Optional<ServedData> replaced,
     }
 
     private Optional<String> findReloadWarning() {
+        boolean renews =
+                Reloads.wouldRenew(served.history(), new Export(asOfMs, export.getContent(), export.getExpiresAtMs()));
         return served.base()
                 .filter(base -> export.isIfNewer() && base.asOfMs() == asOfMs && !served.isFresh(base))
-                .map(
-                        base -> describeApp() + " has an export with the same as-of time " + at(asOfMs)
-                                + ", but rows of it have expired, so --if-newer loads again. A rollback then returns to that export, not to the one before it");
+                .map(base -> describeApp() + " has an export with the same as-of time " + at(asOfMs)
+                        + ", but rows of it have expired, so --if-newer loads again"
+                        + (renews ? "" : ". A rollback may then no longer reach the export before it"));
     }
 
     /** True if the verdict may change with the content. A client computes that only on request, because it must read the whole input. */

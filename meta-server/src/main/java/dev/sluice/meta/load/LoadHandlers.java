@@ -14,6 +14,7 @@ import dev.sluice.bulkload.store.StorePolicy;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
+import dev.sluice.common.data.RestoreEnvs;
 import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.common.rpc.Caller;
 import dev.sluice.common.rpc.Wire;
@@ -157,7 +158,7 @@ public final class LoadHandlers {
                     caller,
                     check,
                     new LoadStartCheck.Found(
-                            new LoadSource("", "", "", check.app().name()), List.of(), new ExportCheck(), 0, false));
+                            new LoadSource("", "", "", check.app().name()), List.of(), new ExportCheck(), 0, 0, false));
         }
         StoreLookup.Where where = StoreLookup.Where.of(
                 null,
@@ -344,9 +345,11 @@ public final class LoadHandlers {
                         controlled(ErrorCode.ERR_INACTIVE_STATE, "app(" + name + ") is not executing bulk load"));
             }
             LoadCommandResult verdict = load.decide(kind(type), name);
-            return driver.faults()
-                    .propose(
-                            controlled(verdict.code(), verdict.hint()), LoadDecisions.records(load, verdict.changes()));
+            ControlBulkLoadResponse reply = controlled(verdict.code(), verdict.hint());
+            if (type == BulkLoadControlType.BLC_PAUSE && !RestoreEnvs.isInProgress(app.envs())) {
+                HoldRules.describeBlockedWrites(load).ifPresent(reply::setWarning);
+            }
+            return driver.faults().propose(reply, LoadDecisions.records(load, verdict.changes()));
         };
     }
 

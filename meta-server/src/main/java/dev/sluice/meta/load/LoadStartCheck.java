@@ -199,6 +199,7 @@ final class LoadStartCheck {
                 ? given
                 : given.ofCheckpoint(Restores.checkpointMs(state, found.checkpointEpoch()))
                         .restoring(Restores.exportOf(state, found.checkpointEpoch()))
+                        .withCheckpointEnd(found.checkpointEndMs())
                         .guarding(found.hasGuardedWrites());
     }
 
@@ -372,6 +373,7 @@ final class LoadStartCheck {
             List<String> allowedSets,
             ExportCheck export,
             long checkpointEpoch,
+            long checkpointEndMs,
             boolean hasGuardedWrites) {}
 
     /** The checks that need the store: it exists and holds a file set that the client may read and that fits the app. Blocks. */
@@ -404,6 +406,7 @@ final class LoadStartCheck {
                 StoredSet.names(reached),
                 describeExport(store, location, info, state.format()),
                 info.savedApp().map(SavedApp::epoch).orElse(0L),
+                Restores.checkpointEndMs(state, info),
                 Restores.hasGuardedWrites(info));
     }
 

@@ -28,6 +28,7 @@ import dev.sluice.meta.state.LoadHistory;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.PartlyLoaded;
 import dev.sluice.meta.state.RecordedLoad;
+import dev.sluice.meta.state.Reloads;
 import dev.sluice.wire.bulkload.ExportOrder;
 import dev.sluice.wire.bulkload.ExportVerdict;
 import dev.sluice.wire.bulkload.LoadMode;
@@ -334,6 +335,8 @@ public record LoadTargetHandler(
                 driver.writeReports().requirementsOf(state, app, leader.clock().medianMs());
         DataTimes times = writes.served().history().dataTimes();
         target.setHasGuardedWrites(writes.hasGuardedWrites())
+                .setRepeatedGenerations(
+                        Reloads.repeatedGenerations(writes.served().history()))
                 .setOldestAsOfMs(writes.served().oldestAsOfMs());
         for (long generation : times.byGeneration().keySet()) {
             Optional.ofNullable(times.exportsOf(generation).base())

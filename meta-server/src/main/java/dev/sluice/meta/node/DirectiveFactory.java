@@ -9,6 +9,7 @@ import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.Configuration;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Partition;
+import dev.sluice.meta.state.Reloads;
 import dev.sluice.meta.state.Timeline;
 import dev.sluice.wire.WireAddress;
 import dev.sluice.wire.internal.AppDescription;
@@ -57,6 +58,10 @@ final class DirectiveFactory {
         directive.setLearners(List.<WireAddress>of());
         directive.setApp(describe(app, state.format()));
         directive.setMinReplicaCount(Math.min(minReplicaCount, app.maxReplicaCount()));
+        Map<Long, Long> renewals = Reloads.renewals(state.loadHistoryOf(app.id()));
+        if (!renewals.isEmpty() && FormatFeature.RENEWED_GENERATIONS.isIn(state.format())) {
+            directive.setRenewals(renewals);
+        }
         Timeline timeline = partition.timeline();
         if (timeline != null) {
             directive.setTimeline(new WireTimeline(

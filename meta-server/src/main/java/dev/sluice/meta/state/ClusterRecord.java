@@ -57,6 +57,9 @@ public sealed interface ClusterRecord extends MetaRecord {
             implements ClusterRecord {
         @Override
         public int since() {
+            if (history.loads().stream().anyMatch(load -> load.origin().checkpointEndMs() != 0)) {
+                return FormatFeature.CHECKPOINT_ENDS.since();
+            }
             if (sizes.known().stream()
                     .map(made -> made.size().table())
                     .anyMatch(table -> table != null && table.isSchemaless())) {

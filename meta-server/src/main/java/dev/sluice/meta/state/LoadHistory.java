@@ -140,12 +140,17 @@ public record LoadHistory(
     public long lastImportOfWritesMs() {
         // A load's id is its start time.
         long forgotten = loads.size() == LOADS_MAX ? loads.get(LOADS_MAX - 1).loadId() : 0;
+        // Only a succession of format version 10 lacks the end of its writes. An app with a dated restore is younger.
+        boolean hasDatedRestore = loads.stream()
+                .map(RecordedLoad::origin)
+                .anyMatch(origin -> origin.isRestore() && origin.checkpointEndMs() != 0);
+        long inherited = succession == null || hasDatedRestore ? inheritedWritesEndMs() : succession.lastLoadId();
         return loads.stream()
                 .filter(load -> load.origin().readsCheckpoint())
-                .mapToLong(load -> load.origin().isRestore()
-                        ? load.loadId()
-                        : load.origin().dataAtMs())
-                .reduce(Math.max(forgotten, succession == null ? 0 : succession.lastLoadId()), Math::max);
+                // Clients never saw an app whose restore failed.
+                .filter(load -> !(load.origin().isRestore() && hasDatedRestore && load.hasFailed()))
+                .mapToLong(load -> load.origin().writesEndMs(load.loadId()))
+                .reduce(Math.max(forgotten, inherited), Math::max);
     }
 
     /** True if a load has contributed to the rows that clients read. */
@@ -191,9 +196,7 @@ public record LoadHistory(
         }
         return servedLoads().stream()
                 .filter(load -> load.origin().readsCheckpoint())
-                .mapToLong(load -> load.origin().isRestore()
-                        ? Math.max(app.createdMs(), load.origin().dataAtMs())
-                        : load.origin().dataAtMs())
+                .mapToLong(load -> load.origin().writesEndMs(app.createdMs()))
                 .max()
                 .orElse(app.createdMs());
     }

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param isOfCheckpoint the load is no restore, but its set is an app checkpoint; false before format version 10
  * @param restored the {@link Checkpoint#served} of the app checkpoint that the load reads
  * @param hasGuardedWrites that app checkpoint has writes that a {@code replace} must not discard unasked
+ * @param checkpointEndMs all writes in that app checkpoint precede this time; 0 if unknown, and before format version 13
  */
 public record LoadOrigin(
         String who,
@@ -26,7 +27,8 @@ public record LoadOrigin(
         @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String snapshot,
         @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean isOfCheckpoint,
         @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable LoadedExport restored,
-        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean hasGuardedWrites) {
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean hasGuardedWrites,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) long checkpointEndMs) {
     private static final int SNAPSHOT_CHARACTERS_MAX = 64;
     private static final int WHO_CHARACTERS_MAX = 256;
 
@@ -42,7 +44,7 @@ public record LoadOrigin(
             boolean isRestore,
             @Nullable Export export,
             @Nullable String snapshot) {
-        this(who, startedAtMs, dataAtMs, isRestore, export, snapshot, false, null, false);
+        this(who, startedAtMs, dataAtMs, isRestore, export, snapshot, false, null, false, 0);
     }
 
     public LoadOrigin(String who, long startedAtMs, long dataAtMs, boolean isRestore, @Nullable Export export) {
@@ -65,17 +67,60 @@ public record LoadOrigin(
                 snapshot,
                 true,
                 restored,
-                hasGuardedWrites);
+                hasGuardedWrites,
+                checkpointEndMs);
     }
 
     public LoadOrigin restoring(@Nullable LoadedExport served) {
         return new LoadOrigin(
-                who, startedAtMs, dataAtMs, isRestore, export, snapshot, isOfCheckpoint, served, hasGuardedWrites);
+                who,
+                startedAtMs,
+                dataAtMs,
+                isRestore,
+                export,
+                snapshot,
+                isOfCheckpoint,
+                served,
+                hasGuardedWrites,
+                checkpointEndMs);
     }
 
     public LoadOrigin guarding(boolean writes) {
         return new LoadOrigin(
-                who, startedAtMs, dataAtMs, isRestore, export, snapshot, isOfCheckpoint, restored, writes);
+                who,
+                startedAtMs,
+                dataAtMs,
+                isRestore,
+                export,
+                snapshot,
+                isOfCheckpoint,
+                restored,
+                writes,
+                checkpointEndMs);
+    }
+
+    /** No checkpoint ends after the start of its load, whatever the clocks say. */
+    public LoadOrigin withCheckpointEnd(long endMs) {
+        return new LoadOrigin(
+                who,
+                startedAtMs,
+                dataAtMs,
+                isRestore,
+                export,
+                snapshot,
+                isOfCheckpoint,
+                restored,
+                hasGuardedWrites,
+                Math.min(endMs, startedAtMs));
+    }
+
+    /**
+     * The time before which the app checkpoint of this load may have client writes.
+     *
+     * @param restoredAtMs applies to a restore whose checkpoint has no known end
+     */
+    long writesEndMs(long restoredAtMs) {
+        return Math.max(dataAtMs, isRestore && checkpointEndMs == 0 ? restoredAtMs : checkpointEndMs);
     }
 
     /** True if the export's time was given with {@code --as-of}. Other loads record their start, and checkpoints no content. */
@@ -89,6 +134,9 @@ public record LoadOrigin(
 
     /** The format version that this origin needs. */
     int since() {
+        if (checkpointEndMs != 0) {
+            return FormatFeature.CHECKPOINT_ENDS.since();
+        }
         if (isOfCheckpoint || restored != null || hasGuardedWrites) {
             return FormatFeature.ROW_LINEAGE.since();
         }
@@ -103,6 +151,9 @@ public record LoadOrigin(
     LoadOrigin inFormat(int format) {
         if (format >= since()) {
             return this;
+        }
+        if (FormatFeature.ROW_LINEAGE.isIn(format)) {
+            return withCheckpointEnd(0);
         }
         if (FormatFeature.LAKE_SNAPSHOTS.isIn(format)) {
             return new LoadOrigin(who, startedAtMs, dataAtMs, isRestore, export, snapshot);

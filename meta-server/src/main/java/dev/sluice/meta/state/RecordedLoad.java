@@ -84,6 +84,11 @@ public record RecordedLoad(
         return mode == LoadMode.REPLACE.getValue() || mode == LoadMode.ROLLBACK.getValue();
     }
 
+    /** Includes a load that was canceled. */
+    boolean hasFailed() {
+        return result != null && !hasSucceeded();
+    }
+
     public boolean hasSucceeded() {
         return result != null && result.status() == BulkLoadStatus.BLS_SUCCEED;
     }

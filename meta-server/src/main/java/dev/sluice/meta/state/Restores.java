@@ -1,6 +1,7 @@
 package dev.sluice.meta.state;
 
 import dev.sluice.bulkload.fileset.BulkLoadInfo;
+import dev.sluice.bulkload.fileset.SavedApp;
 import dev.sluice.bulkload.load.KeepWrites;
 import dev.sluice.common.data.RestoreEnvs;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
@@ -25,6 +26,23 @@ public final class Restores {
     /** When the checkpoint with this epoch began. Of one that this cluster does not track, only the epoch is known, which is no earlier. */
     public static long checkpointMs(MetaState state, long epoch) {
         return find(state, epoch).map(Checkpoint::atMs).orElse(epoch);
+    }
+
+    /**
+     * A time after all writes in an app checkpoint; 0 if unknown, or if the set is no checkpoint. The start is no such time, because each
+     * partition takes its snapshot later.
+     */
+    public static long checkpointEndMs(MetaState state, BulkLoadInfo info) {
+        SavedApp saved = info.savedApp().orElse(null);
+        if (saved == null) {
+            return 0;
+        }
+        // Releases up to 0.8.0 pass the env on to a restored app, and so to its later checkpoints.
+        String id = saved.epoch() + ":";
+        String end = saved.envs().getOrDefault(KeepWrites.SAVED_END, "");
+        return end.matches(id + "\\d{1,18}")
+                ? Long.parseLong(end.substring(id.length()))
+                : find(state, saved.epoch()).map(Checkpoint::endedAtMs).orElse(0L);
     }
 
     /** The export that was served when the checkpoint with this epoch was written; null if unknown. */

@@ -333,7 +333,7 @@ final class ScheduledCheckpointsTest {
         assertThat(reports.getAndSet(0)).isGreaterThan(20);
 
         try (CheckpointFiles files = new CheckpointFiles(stores, threads)) {
-            files.writeDescription(leader.state(), last(), List.of(), false, new StopSignal(), event -> {});
+            files.writeDescription(leader.state(), last(), List.of(), false, 0, new StopSignal(), event -> {});
             time.runDue();
         }
         assertThat(reports).hasPositiveValue();

@@ -377,7 +377,21 @@ class JournalEntryTest {
             new NodeRecord.NodeReturned(new NodeRun(N1, 78), new NodeRun(N1, 80), true),
             new PartitionRecord.PartitionsForked(1001, Map.of(0, new Timeline(1_700_000_000_000L, 0, 4, 5, 2))),
             new PartitionRecord.PartitionsSuspended(List.of(
-                    new PartitionRecord.PartitionsSuspended.Suspension(new Gpid(1001, 0), List.of(N1, N2), 77))));
+                    new PartitionRecord.PartitionsSuspended.Suspension(new Gpid(1001, 0), List.of(N1, N2), 77))),
+            new LoadRecord.LoadStarted(
+                    new LoadPlan(
+                            9998,
+                            1001,
+                            new LoadSource("local", "r", "c", "users"),
+                            0,
+                            0,
+                            "full",
+                            2,
+                            0,
+                            9998,
+                            null,
+                            null),
+                    new LoadOrigin("alice", 9998, 9000, true).withCheckpointEnd(9100)));
 
     @Test
     void everyRecordIsReadBackAsItWasWritten() {
@@ -420,6 +434,10 @@ class JournalEntryTest {
         Set<String> ofTheSixth =
                 Set.of("CheckpointPaused", "ScheduleSet", "CheckpointsMarkedForDeletion", "CheckpointsDeleted");
         for (MetaRecord record : ONE_OF_EACH) {
+            if (record.toString().contains("checkpointEndMs=9100")) {
+                assertThat(new JournalEntry(1, 1, List.of(record)).format()).isEqualTo(13);
+                continue;
+            }
             if (record.toString().contains("reportedDecree=77")) {
                 assertThat(new JournalEntry(1, 1, List.of(record)).format()).isEqualTo(12);
                 continue;

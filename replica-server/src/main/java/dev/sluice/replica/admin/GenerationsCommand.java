@@ -8,6 +8,7 @@ import dev.sluice.replica.engine.EngineStatus;
 import dev.sluice.replica.history.GenerationInfo;
 import dev.sluice.replica.history.RollbackCheck;
 import dev.sluice.replica.history.ServingOrder;
+import dev.sluice.replica.history.WriteLedger;
 import dev.sluice.replica.lifecycle.Replicas;
 import java.util.List;
 
@@ -41,7 +42,7 @@ record GenerationsCommand(Replicas replicas) {
                 List<GenerationInfo> generations = engine.generations();
                 ServingOrder order = engine.servingOrder();
                 for (GenerationInfo each : generations) {
-                    if (order.wasServed(each.id())) {
+                    if (order.wasServed(each.id()) && !order.isRenewed(each.id(), replica.renewals())) {
                         RollbackCheck rollback = RollbackCheck.of(engine, each.id(), replica.format());
                         kept.addObject()
                                 .put("id", each.id())
@@ -52,6 +53,7 @@ record GenerationsCommand(Replicas replicas) {
                                 .put("lacks_writes", rollback.writes())
                                 .put("lacks_merged_rows", rollback.mergedRows())
                                 .put("lacks_discarded_writes", rollback.lacksDiscardedWrites())
+                                .put("has_other_writes", WriteLedger.of(engine).hasOtherWrites(each.id()))
                                 .put("can_keep_writes", rollback.refusal() == null);
                     }
                 }

@@ -32,6 +32,7 @@ import dev.sluice.wire.internal.PartitionDirective;
 import dev.sluice.wire.internal.ReplicaReport;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
@@ -220,6 +221,12 @@ public final class Replica {
     /** The latest accepted directive. */
     public @Nullable PartitionDirective lastDirective() {
         return lastDirective;
+    }
+
+    /** By generation, the load that renews it by loading its export again. Thread-safe. */
+    public Map<Long, Long> renewals() {
+        PartitionDirective directive = lastDirective;
+        return directive != null && directive.isSetRenewals() ? directive.getRenewals() : Map.of();
     }
 
     /** True if corruption was found in the engine. */
@@ -446,7 +453,7 @@ public final class Replica {
         roleDriver.onTick();
         replicator.learnRequester().dropObsoleteRequest();
         storage.onTick(roleDriver.recentMutations());
-        maintenance.onTick(roleDriver.role().name(), roleDriver.app(), loads.holdsGenerations());
+        maintenance.onTick(roleDriver.role().name(), roleDriver.app(), renewals(), loads.holdsGenerations());
         storage.slot().epochs().onTick();
         historyKeeper.advance();
         committedReads.refresh();

@@ -12,8 +12,8 @@ import java.util.function.LongSupplier;
  * for. The app env sets only how long writes are kept: a load starts a history if it needs one.
  *
  * @param format the format version that the cluster writes
- * @param datedSinceMs the engine knows the time of every write at or after this time, which follows the last restore,
- *     loaded checkpoint or app replacement; 0 if the meta leader cannot tell
+ * @param datedSinceMs the engine knows the time of every write at or after this time, which follows the writes of
+ *     restored or loaded checkpoints and of replaced apps; 0 if the meta leader cannot tell
  */
 public record HistoryPolicy(HistoryStatus engine, int format, long datedSinceMs, LoadOrder order) {
     /** The number of trims per retention period. */

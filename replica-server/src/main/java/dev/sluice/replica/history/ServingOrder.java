@@ -40,6 +40,16 @@ public record ServingOrder(Map<Long, Long> replacedBy) {
         return replacedBy(generation) != NEVER_SERVED;
     }
 
+    /**
+     * True if a reload of the generation's export has taken its place, so that it is no target for a rollback.
+     *
+     * @param renewals the meta leader's list of such loads, by generation
+     */
+    public boolean isRenewed(long generation, Map<Long, Long> renewals) {
+        Long load = renewals.get(generation);
+        return load != null && load == replacedBy(generation);
+    }
+
     /** Sorts generations that are not current, least recently served first. */
     public List<Long> oldestFirst(Collection<Long> generations) {
         return generations.stream()

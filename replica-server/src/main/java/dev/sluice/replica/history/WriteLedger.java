@@ -208,6 +208,12 @@ public final class WriteLedger implements ServingPeriods {
                 .withMergedRows(sum(each -> each.generation() == current()).mergedRows());
     }
 
+    /** True if the generation serves client writes on top of its export, and the current generation does not serve them. */
+    public boolean hasOtherWrites(long generation) {
+        return sum(each -> each.isAppliedIn(generation) && !each.isAppliedIn(current()))
+                .hasWrites();
+    }
+
     /** What the last publish did to client writes. */
     public WriteOutcome lastOutcome() {
         WriteOutcome outcome = lastPublish.toWire();

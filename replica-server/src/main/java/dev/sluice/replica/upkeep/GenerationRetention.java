@@ -61,8 +61,8 @@ final class GenerationRetention {
         this.settings = settings;
     }
 
-    /** Applies the retention policy, given the app's envs. */
-    void onTick(Engine engine, Map<String, String> envs) {
+    /** Applies the retention policy, given the app's envs. A {@linkplain ServingOrder#isRenewed renewed} generation does not count, and is dropped. */
+    void onTick(Engine engine, Map<String, String> envs, Map<Long, Long> renewals) {
         if (working || loop.nowMs() < nextAtMs) {
             return;
         }
@@ -80,7 +80,12 @@ final class GenerationRetention {
         OptionalLong agreedMs = clock.agreedMs();
         Map<Long, Long> times =
                 withTimestamps(others.stream().map(id -> timeKey(order, id)).toList(), known, agreedMs);
-        List<Long> tooMany = generationsToDrop(others, order, times, agreedMs, envs);
+        List<Long> targets =
+                others.stream().filter(id -> !order.isRenewed(id, renewals)).toList();
+        List<Long> expired = generationsToDrop(targets, order, times, agreedMs, envs);
+        List<Long> tooMany = others.stream()
+                .filter(id -> expired.contains(id) || !targets.contains(id))
+                .toList();
         if (!tooMany.isEmpty() || !times.equals(known)) {
             dropping = tooMany;
             work(() -> {
@@ -118,7 +123,10 @@ final class GenerationRetention {
         for (long id : oldestFirst) {
             try {
                 if (engine.maintenance().dropGeneration(id)) {
-                    LOG.info("{}: dropped generation {}, which exceeded the retention count or time", gpid, id);
+                    LOG.info(
+                            "{}: dropped generation {}, which was renewed, or exceeded the retention count or time",
+                            gpid,
+                            id);
                 }
             } catch (EngineException e) {
                 LOG.warn("{}: generation {} cannot be dropped; will retry", gpid, id, e);

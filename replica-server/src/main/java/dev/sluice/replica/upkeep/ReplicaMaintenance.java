@@ -16,6 +16,7 @@ import dev.sluice.replica.storage.ReplicaSettings;
 import dev.sluice.replica.storage.ReplicaStorage;
 import dev.sluice.wire.internal.AppDescription;
 import dev.sluice.wire.internal.CheckpointOrder;
+import java.util.Map;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -98,7 +99,8 @@ public final class ReplicaMaintenance {
     }
 
     /** Starts the work that is due. With {@code holdsGenerations}, no generation is dropped. */
-    public void onTick(RoleName role, @Nullable AppDescription app, boolean holdsGenerations) {
+    public void onTick(
+            RoleName role, @Nullable AppDescription app, Map<Long, Long> renewals, boolean holdsGenerations) {
         boolean isPublishing = storage.applier().isPublishing();
         if (!slot.isVacant() && !isPublishing) {
             entityFilter.onTick(slot.watched());
@@ -106,7 +108,7 @@ public final class ReplicaMaintenance {
         // Work that depends on the app's envs waits for the first directive.
         if (app != null && !slot.isVacant() && !isPublishing) {
             if (!holdsGenerations) {
-                keptGenerations.onTick(slot.engine(), app.getEnvs());
+                keptGenerations.onTick(slot.engine(), app.getEnvs(), renewals);
             }
             boolean mayCompact = isMember(role) && !storage.health().diskRejectsBackgroundWork();
             compaction.onTick(slot.watched(), app.getEnvs(), mayCompact && !automaticCompaction.isRunning());

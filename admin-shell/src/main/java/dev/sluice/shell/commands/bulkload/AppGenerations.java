@@ -34,8 +34,10 @@ record AppGenerations(
      * @param writes rows written since this generation became current; 0 if it is not current
      * @param replacedBy id of the load or rollback that last replaced it; 0 if it is current or the id was not recorded
      * @param empty true if the generation is not current and is known to hold no rows
+     * @param hasOtherWrites it may serve client writes that the current generation does not serve
      */
-    record Generation(boolean current, long writes, long replacedBy, boolean empty, Lacks lacks) {}
+    record Generation(
+            boolean current, long writes, long replacedBy, boolean empty, boolean hasOtherWrites, Lacks lacks) {}
 
     /**
      * What a generation lacks of the current one, and a rollback to it would hide.
@@ -82,6 +84,7 @@ record AppGenerations(
                                         each.path("writes").asLong(),
                                         each.path("replaced_by").asLong(),
                                         each.path("empty").asBoolean(),
+                                        each.path("has_other_writes").asBoolean(true),
                                         lacks(each, replica.path("generations"))));
                     }
                 }
@@ -154,6 +157,13 @@ record AppGenerations(
         return partitions.values().stream()
                 .map(kept -> kept.get(id))
                 .allMatch(generation -> generation == null || generation.empty());
+    }
+
+    /** True if a rollback to the generation may bring client writes back. */
+    boolean hasOtherWrites(long id) {
+        return partitions.values().stream()
+                .flatMap(kept -> Stream.ofNullable(kept.get(id)))
+                .anyMatch(Generation::hasOtherWrites);
     }
 
     private ShellFailure ambiguousPrevious(String reason) {

@@ -6,11 +6,13 @@ import dev.sluice.common.ErrorCode;
 import dev.sluice.common.view.TextTable;
 import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.shell.session.SessionCommand;
+import dev.sluice.shell.session.ShellSession;
 import dev.sluice.wire.bulkload.QueryLoadTargetRequest;
 import dev.sluice.wire.bulkload.QueryLoadTargetResponse;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -40,7 +42,8 @@ final class GenerationsCommand extends SessionCommand {
                 "rollback_target",
                 "oldest_as_of");
         AppGenerations generations = AppGenerations.query(session.admin(), app.require());
-        QueryLoadTargetResponse loads = queryLoads();
+        QueryLoadTargetResponse loads = queryLoads(
+                session, app.require(), needed -> session.warn("export_as_of and oldest_as_of need " + needed));
         Map<Long, Long> exportTimes = Objects.requireNonNullElse(loads.getExportTimesMs(), Map.of());
         String oldestAsOf = generations.oldestAsOfMs().isPresent() && loads.isSetOldestAsOfMs()
                 ? describeOldest(Math.max(generations.oldestAsOfMs().getAsLong(), loads.getOldestAsOfMs()))
@@ -68,18 +71,18 @@ final class GenerationsCommand extends SessionCommand {
     }
 
     /**
-     * Returns an empty reply if the user may not load the app or the meta server lacks this request, so that the generations are still
-     * listed.
+     * Returns an empty reply if the user may not load the app or the meta server lacks this request, and tells {@code onMissing}
+     * what is needed.
      */
-    private QueryLoadTargetResponse queryLoads() {
+    static QueryLoadTargetResponse queryLoads(ShellSession session, String app, Consumer<String> onMissing) {
         try {
-            return new LoadTargets(session.admin()).query(new QueryLoadTargetRequest(app.require()));
+            return new LoadTargets(session.admin()).query(new QueryLoadTargetRequest(app));
         } catch (ClientException e) {
             if (e.error() != ErrorCode.ERR_ACL_DENY && e.error() != ErrorCode.ERR_HANDLER_NOT_FOUND) {
                 throw e;
             }
-            session.warn("export_as_of and oldest_as_of need "
-                    + (e.error() == ErrorCode.ERR_ACL_DENY ? "the right to load the app" : "upgraded meta servers"));
+            onMissing.accept(
+                    e.error() == ErrorCode.ERR_ACL_DENY ? "the right to load the app" : "upgraded meta servers");
             return new QueryLoadTargetResponse();
         }
     }

@@ -5,6 +5,7 @@ import dev.sluice.client.LoadConditions;
 import dev.sluice.client.LoadSource;
 import dev.sluice.client.LoadStatus;
 import dev.sluice.client.OperationId;
+import dev.sluice.client.OperationTracker;
 import dev.sluice.client.OperationTracker.Forecast;
 import dev.sluice.client.OperationTracker.StartedLoad;
 import dev.sluice.common.ErrorCode;
@@ -245,7 +246,7 @@ public final class LoadCommands {
                     while (true) {
                         try {
                             Forecast forecast = session.tracker().forecast(source, conditions.conditions(), check);
-                            warnIfOlder(forecast.verdict());
+                            warn(source, forecast.verdict());
                             if (forecast.verdict().getOrder() != ExportOrder.SERVED) {
                                 SizeWarning warning = findSizeWarning(source);
                                 warning.ifUnguarded().or(warning::ofColumns).ifPresent(session::warn);
@@ -268,7 +269,7 @@ public final class LoadCommands {
             } catch (ClientException e) {
                 return refused(session, json, "start", e);
             }
-            warnIfOlder(load.verdict());
+            warn(source, load.verdict());
             if (load.verdict().getOrder() == ExportOrder.SERVED) {
                 String message = load.verdict().getMessage();
                 session.printMessage(
@@ -320,7 +321,9 @@ public final class LoadCommands {
             }
         }
 
-        private void warnIfOlder(ExportVerdict verdict) {
+        private void warn(LoadSource source, ExportVerdict verdict) {
+            OperationTracker.findHoldWarning(source.app(), source.mode(), conditions.conditions())
+                    .ifPresent(session::warn);
             if (verdict.getOrder() == ExportOrder.OLDER) {
                 session.warn(verdict.getMessage());
             }
@@ -498,6 +501,7 @@ public final class LoadCommands {
             AppGenerations kept = AppGenerations.query(session.admin(), name);
             long target = generation == null ? kept.previous() : generation;
             kept.requireKept(target);
+            checkSameExport(kept, target);
             AppGenerations.Lacks lacks = kept.lacksOf(target);
             requireConsent(name, target, lacks);
             long hidden = (hideWrites ? lacks.writes() : 0) + lacks.mergedRows();
@@ -532,6 +536,27 @@ public final class LoadCommands {
             return code;
         }
 
+        /** A rollback is meant to take an export back. If it cannot, it needs an explicit target, or writes to bring back. */
+        private void checkSameExport(AppGenerations kept, long target) {
+            List<Long> repeated = GenerationsCommand.queryLoads(
+                            session,
+                            kept.app(),
+                            needed -> session.warn("comparing the generations' exports needs " + needed))
+                    .getRepeatedGenerations();
+            if (repeated == null || !repeated.contains(target)) {
+                return;
+            }
+            String fact = "the last replace of app '" + kept.app() + "' repeated the input of generation " + target
+                    + ", so a rollback to that generation serves the same export";
+            String remedy =
+                    "To take the export back, load an earlier export again, or choose an earlier generation if query_generations lists one";
+            if (generation == null && !kept.hasOtherWrites(target)) {
+                throw new ShellFailure(fact + ". " + remedy
+                        + ". To roll back anyway, for example to get merged rows back, add --generation " + target);
+            }
+            session.warn(fact + ", with the client writes and merged rows that it had. " + remedy);
+        }
+
         private void requireConsent(String name, long target, AppGenerations.Lacks lacks) {
             if (hideWrites || keepWrites || lacks.writes() + lacks.mergedRows() == 0) {
                 return;
@@ -555,7 +580,7 @@ public final class LoadCommands {
     private static int control(
             ShellSession session, JsonOption json, String app, String verb, BulkLoadControlType type) {
         return attempt(session, json, verb, () -> {
-            session.admin().controlBulkLoad(app, type);
+            session.tracker().control(app, type).ifPresent(session::warn);
             return verb + " bulk load succeed";
         });
     }

@@ -14,6 +14,9 @@ public final class KeepWrites {
     /** Among the saved envs of an app checkpoint whose rows include guarded writes. No app gets it. */
     public static final String SAVED_GUARD = "checkpoint.has_guarded_writes";
 
+    /** Among the saved envs of an app checkpoint: its id, a colon, and a Unix time after all its snapshots. No app gets it. */
+    public static final String SAVED_END = "checkpoint.ended";
+
     /** The maximum value of {@link #ENV}: one year. */
     public static final long SECONDS_MAX = 31_536_000;
 
