@@ -37,7 +37,6 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.socket.nio.NioChannelOption;
-import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
@@ -69,6 +68,7 @@ public final class RedisGateway implements AutoCloseable {
     private static final int KEEPALIVE_SECONDS = 300;
     private static final int KEEPALIVE_PROBES = 3;
     private static final long FINISH_MS = 5_000;
+    private static final long HANDSHAKE_MS = 10_000;
 
     private final GatewaySecurity security;
     private final FlowControl flow;
@@ -106,6 +106,9 @@ public final class RedisGateway implements AutoCloseable {
         ResendWarning resendWarning = new ResendWarning(LOG::warn);
         int workerCount = networkThreads(Runtime.getRuntime().availableProcessors());
         LOG.info("Threads: {} for the network", workerCount);
+        if (security.forClients() != null) {
+            LOG.info("TLS provider: {}", security.forClients().provider());
+        }
         KeyCount keyCount = new KeyCount(clock);
         int timeoutMs = config.get(GatewayOptions.TIMEOUT_MS).intValue();
         int writeTimeoutMs = config.get(GatewayOptions.WRITE_TIMEOUT_MS).intValue();
@@ -255,18 +258,14 @@ public final class RedisGateway implements AutoCloseable {
         keepAlive(channel);
         Tls tls = security.forClients();
         if (tls != null) {
-            SslHandler handler = new SslHandler(tls.accepting(false), Tls.HANDSHAKES);
-            handler.handshakeFuture().addListener(handshake -> {
+            channel.pipeline().addLast(tls.inbound().newGate(false, HANDSHAKE_MS, cause -> {
                 // A load balancer's check closes the connection without a handshake.
-                if (!handshake.isSuccess() && !(handshake.cause() instanceof ClosedChannelException)) {
+                if (!(cause instanceof ClosedChannelException)) {
                     tls.failures()
                             .addIncoming(
-                                    channel.remoteAddress(),
-                                    channel.localAddress(),
-                                    HandshakeFailures.describe(handshake.cause()));
+                                    channel.remoteAddress(), channel.localAddress(), HandshakeFailures.describe(cause));
                 }
-            });
-            channel.pipeline().addLast(handler);
+            }));
         }
         Session session = new Session(
                 worker.commands,

@@ -40,6 +40,16 @@ public final class TlsMetrics {
                         .min(Instant::compareTo)
                         .map(time -> Map.of(Map.<String, String>of(), secondsUntil(time)))
                         .orElse(Map.of()));
+        metrics.gauge(
+                "tls_handshakes_waiting",
+                "Incoming connections that wait for their TLS handshake to start.",
+                () -> all.stream().mapToInt(tls -> tls.inbound().waiting()).sum());
+        metrics.counter(
+                "tls_handshakes_skipped",
+                "Incoming connections that were closed while they waited for their TLS handshake.",
+                () -> all.stream()
+                        .mapToDouble(tls -> (double) tls.inbound().skipped())
+                        .sum());
         metrics.counter(
                 "tls_handshake_failures",
                 "Failed TLS handshakes of incoming and outgoing connections, including refused plaintext connections.",

@@ -71,6 +71,8 @@ public final class HandshakeFailures {
                 return "the peer's certificate has expired (" + cause.getMessage() + ")";
             } else if (cause instanceof CertificateNotYetValidException) {
                 return "the peer's certificate is not yet valid (" + cause.getMessage() + ")";
+            } else if (text.contains("General OpenSslEngine problem")) {
+                text = String.valueOf(cause.getMessage());
             }
         }
         if (text.contains("Insufficient buffer remaining for AEAD cipher fragment (2)")) {
@@ -80,9 +82,14 @@ public final class HandshakeFailures {
         if (text.contains("PKIX path building failed")) {
             return "the peer's certificate is not signed by a trusted CA";
         }
+        if (text.contains("PEER_DID_NOT_RETURN_A_CERTIFICATE")) {
+            return "Empty client certificate chain"; // the JDK's message
+        }
         String line =
                 text.substring(0, Math.min(text.length(), CAUSE_CHARS_MAX)).replaceAll("\\p{Cntrl}", " ");
-        return line.contains("Received fatal alert") ? line + "; the peer's log has the reason" : line;
+        return line.contains("Received fatal alert") || line.contains("_ALERT_")
+                ? line + "; the peer's log has the reason"
+                : line;
     }
 
     /** In TLS 1.3 a client finishes its handshake first, and learns from a later read that its certificate was rejected. */

@@ -32,6 +32,7 @@ public record ServerTlsMode(@Nullable Tls tls, boolean used, boolean required, b
             return OFF;
         }
         Tls tls = Tls.ofServer(settings(config), use, HostNames.SYSTEM);
+        LOG.info("TLS provider: {}", tls.provider());
         tls.warnings().forEach(LOG::warn);
         boolean required = mode.equals("required");
         return new ServerTlsMode(

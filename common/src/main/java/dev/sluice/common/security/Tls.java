@@ -4,6 +4,7 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.Internal;
 import dev.sluice.common.config.ConfigException;
 import dev.sluice.common.net.HostNames;
+import dev.sluice.common.time.SystemClock;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
@@ -28,6 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.TrustManagerFactory;
@@ -41,6 +43,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>New connections and metric scrapes trigger a check for changed certificate files, at most once per second. The previous certificates stay in use until
  * the new files load successfully.
+ *
+ * <p>Inbound connections prefer {@link BoringSsl}. Outbound connections are few, and use the JDK, which can verify any server's key.
  */
 @Internal
 public final class Tls {
@@ -50,8 +54,10 @@ public final class Tls {
     /** The same as the lead time of the alerts. */
     private static final Duration WARN_BEFORE_EXPIRY = Duration.ofDays(14);
 
+    static final int HANDSHAKE_THREADS = Math.max(2, Runtime.getRuntime().availableProcessors() / 2);
+
     /** Runs the CPU-heavy part of handshakes, so that a burst of reconnects after a restart does not block the network threads. */
-    public static final Executor HANDSHAKES = Executors.newFixedThreadPool(2, work -> {
+    public static final Executor HANDSHAKES = Executors.newFixedThreadPool(HANDSHAKE_THREADS, work -> {
         Thread thread = new Thread(work, "tls-handshake");
         thread.setDaemon(true);
         return thread;
@@ -59,7 +65,8 @@ public final class Tls {
 
     private final TlsSettings settings;
     private final @Nullable CertificateUse use;
-    private final boolean onlyListens;
+    private final Role role;
+    private final InboundHandshakes inbound;
     private final HostNames names;
     private final ServerVerifier verifier;
     private final HandshakeFailures failures = new HandshakeFailures();
@@ -69,22 +76,27 @@ public final class Tls {
     /** Identifies the last failed reload, so that it is logged only once. */
     private volatile String refused = "";
 
+    private enum Role {
+        /** Never loads the native library. */
+        CLIENT,
+        SERVER,
+        /** Asks its clients for no certificate. */
+        LISTENER
+    }
+
     /** The contexts built from the files. {@code state} is the files' fingerprint at that time. */
     private record Loaded(
             String state,
-            @Nullable SslContext accepting,
+            @Nullable ServerContexts accepting,
             SslContext connecting,
+            boolean hasCommonKey,
             String ownName,
             Instant validUntil,
             List<String> warnings) {}
 
     /** Loads the files of a process that knows servers only by address. Throws a {@link ConfigException} that names any unusable file. */
     public Tls(TlsSettings settings) {
-        this(settings, null, List.of(), HostNames.SYSTEM);
-    }
-
-    private Tls(TlsSettings settings, @Nullable CertificateUse use, List<String> configuredNames, HostNames names) {
-        this(settings, use, configuredNames, names, false);
+        this(settings, null, List.of(), HostNames.SYSTEM, Role.SERVER);
     }
 
     private Tls(
@@ -92,13 +104,15 @@ public final class Tls {
             @Nullable CertificateUse use,
             List<String> configuredNames,
             HostNames names,
-            boolean onlyListens) {
-        this.onlyListens = onlyListens;
+            Role role) {
+        this.role = role;
         this.settings = settings;
         this.use = use;
         this.names = names;
         this.verifier = new ServerVerifier(configuredNames, names);
         this.loaded = load(state(), null);
+        this.inbound =
+                new InboundHandshakes(this::serverContexts, role != Role.LISTENER, HANDSHAKES, new SystemClock());
     }
 
     /** Loads the files of a client of the given meta servers. Throws a {@link ConfigException} that names any unusable file. */
@@ -107,32 +121,49 @@ public final class Tls {
                 .map(HostPort::host)
                 .filter(HostNames::isName)
                 .toList();
-        Tls tls = new Tls(settings, null, configured, names);
+        Tls tls = new Tls(settings, null, configured, names, Role.CLIENT);
         tls.warnings().forEach(LOG::warn);
         return tls;
     }
 
     /** Loads the files of a server. Throws a {@link ConfigException} also if its peers would reject the certificate. */
     public static Tls ofServer(TlsSettings settings, CertificateUse use, HostNames names) {
-        return new Tls(settings, use, use.address().names(), names);
+        return new Tls(settings, use, use.address().names(), names, Role.SERVER);
     }
 
     /** Loads the files of a port whose clients present no certificate. Throws a {@link ConfigException} that names any unusable file. */
     public static Tls ofListener(TlsSettings.Identity identity) {
-        return new Tls(new TlsSettings(identity.certificate(), identity, ""), null, List.of(), HostNames.SYSTEM, true);
+        return new Tls(
+                new TlsSettings(identity.certificate(), identity, ""),
+                null,
+                List.of(),
+                HostNames.SYSTEM,
+                Role.LISTENER);
     }
 
-    /** Creates the engine for an inbound connection. The settings must have an identity. */
-    public SSLEngine accepting(boolean certificateRequired) {
-        SslContext context = current().accepting();
-        if (context == null) {
+    /** Accepts the connections of a port. The settings must have an identity. */
+    public InboundHandshakes inbound() {
+        return inbound;
+    }
+
+    /** Names the provider that inbound connections prefer, with the reason if it is the JDK. */
+    public String provider() {
+        return serverContexts().provider();
+    }
+
+    /** Creates an engine that requires a certificate, for the Raft port. Ratis' shaded Netty could not free a native engine. */
+    public SSLEngine acceptingServer() {
+        SSLEngine engine = serverContexts().newJdkEngine();
+        engine.setNeedClientAuth(true);
+        return engine;
+    }
+
+    ServerContexts serverContexts() {
+        ServerContexts contexts = current().accepting();
+        if (contexts == null) {
             throw new IllegalStateException("a server needs a certificate");
         }
-        SSLEngine engine = context.newEngine(ByteBufAllocator.DEFAULT);
-        if (certificateRequired) {
-            engine.setNeedClientAuth(true);
-        }
-        return engine;
+        return contexts;
     }
 
     /** Creates the engine for an outbound connection to the given address. Its tasks must run on {@link #connectingThreads}. */
@@ -141,7 +172,19 @@ public final class Tls {
         if (Instant.now().isAfter(loaded.validUntil())) {
             readIfChanged(); // a client that stayed connected has had no reason to look for a renewed certificate
         }
-        return current().connecting().newEngine(ByteBufAllocator.DEFAULT, name, port);
+        Loaded files = current();
+        List<String> hints = new ArrayList<>();
+        if (files.hasCommonKey()) {
+            hints.add(ClientHello.COMMON_KEY_HINT);
+        }
+        if (use != null) {
+            hints.add(ClientHello.SERVER_HINT);
+        }
+        SSLEngine engine = files.connecting().newEngine(ByteBufAllocator.DEFAULT, name, port);
+        SSLParameters parameters = engine.getSSLParameters();
+        parameters.setApplicationProtocols(hints.toArray(String[]::new));
+        engine.setSSLParameters(parameters);
+        return engine;
     }
 
     /** Verifying a server may wait for a name server, which must not delay inbound handshakes. */
@@ -151,12 +194,8 @@ public final class Tls {
 
     /** Returns the certificate that the peer of a completed handshake presented, if any. */
     public Optional<ClientCertificates.Presented> peerCertificate(SSLSession session) {
-        List<X509Certificate> chain;
-        try {
-            chain = Stream.of(session.getPeerCertificates())
-                    .map(X509Certificate.class::cast)
-                    .toList();
-        } catch (SSLPeerUnverifiedException e) {
+        List<X509Certificate> chain = peerChain(session);
+        if (chain.isEmpty()) {
             return Optional.empty();
         }
         // A chain may include an expired issuer that the verification did not need.
@@ -165,6 +204,16 @@ public final class Tls {
                 .filter(Instant.now()::isBefore)
                 .reduce(Certificates.validUntil(chain.get(0)), (a, b) -> a.isBefore(b) ? a : b);
         return Optional.of(new ClientCertificates.Presented(PeerName.of(chain.get(0)), validUntil));
+    }
+
+    static List<X509Certificate> peerChain(SSLSession session) {
+        try {
+            return Stream.of(session.getPeerCertificates())
+                    .map(X509Certificate.class::cast)
+                    .toList();
+        } catch (SSLPeerUnverifiedException e) {
+            return List.of(); // the client has no certificate
+        }
     }
 
     /** Whether this common name is that of this server, or is listed as a server's. */
@@ -210,7 +259,14 @@ public final class Tls {
         try {
             state = state();
             if (!state.equals(loaded.state())) {
+                ServerContexts replaced = loaded.accepting();
                 loaded = load(state, loaded);
+                if (replaced != null) {
+                    replaced.release();
+                    if (!replaced.provider().equals(provider())) {
+                        LOG.info("TLS provider: {}", provider());
+                    }
+                }
                 loaded.warnings().forEach(LOG::warn);
                 refused = "";
                 LOG.info("Reloaded the certificates from {}; new connections use them", files());
@@ -232,12 +288,12 @@ public final class Tls {
                     .sslProvider(SslProvider.JDK)
                     .trustManager(verifier.around(trust, name -> use == null || use.mayBeServer(name, ownName())));
             if (identity == null) {
-                return new Loaded(state, null, connecting.build(), PeerName.NOBODY, Instant.MAX, List.of());
+                return new Loaded(state, null, connecting.build(), true, PeerName.NOBODY, Instant.MAX, List.of());
             }
             PemFiles.KeyAndChain own = PemFiles.identity(identity);
             CertificateCheck check = new CertificateCheck(settings, identity.certificate(), own.chain(), trusted);
             List<String> warnings = List.of();
-            if (onlyListens) {
+            if (role == Role.LISTENER) {
                 check.requireUsableByListener(Instant.now());
             } else if (use == null) {
                 check.requireUsableByClient(Instant.now());
@@ -251,15 +307,17 @@ public final class Tls {
                     check.requireSameUser(use, previous.ownName());
                 }
             }
-            SslContext accepting = SslContextBuilder.forServer(own.key(), own.chain())
-                    .sslProvider(SslProvider.JDK)
+            SslContextBuilder accepting = SslContextBuilder.forServer(own.key(), own.chain())
                     .trustManager(trusted)
-                    .clientAuth(onlyListens ? ClientAuth.NONE : ClientAuth.OPTIONAL)
-                    .build();
+                    .clientAuth(role == Role.LISTENER ? ClientAuth.NONE : ClientAuth.OPTIONAL);
+            SslContext client = connecting.keyManager(own.key(), own.chain()).build();
             return new Loaded(
                     state,
-                    accepting,
-                    connecting.keyManager(own.key(), own.chain()).build(),
+                    role == Role.CLIENT
+                            ? ServerContexts.ofJdk(accepting)
+                            : ServerContexts.ofBoth(accepting, own.key().getAlgorithm(), client),
+                    client,
+                    BoringSsl.verifies(own.chain()),
                     PeerName.of(own.chain().get(0)),
                     check.validUntil(),
                     warnings);

@@ -101,6 +101,7 @@ public final class DoctorCommand implements Callable<Integer> {
         findings.add(MachineChecks.java(Runtime.version(), System.getProperty("java.home")));
         findings.add(MachineChecks.nativeLibraries(
                 MachineChecks::loadNativeLibraries, System.getProperty("java.io.tmpdir")));
+        findings.add(SecurityChecks.provider());
         ExtractedLibraries.deleteLoaded();
         findings.add(MachineChecks.openFiles(FileDescriptorBudget.ofProcess()));
         Optional<LocalServer> localMeta = meta.flatMap(config -> LocalServer.meta(config, findings));

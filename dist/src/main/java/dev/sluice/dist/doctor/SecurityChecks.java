@@ -4,6 +4,7 @@ import dev.sluice.common.config.Config;
 import dev.sluice.common.config.ConfigException;
 import dev.sluice.common.net.HostNames;
 import dev.sluice.common.security.AccessRules;
+import dev.sluice.common.security.BoringSsl;
 import dev.sluice.common.security.Kerberos;
 import dev.sluice.common.security.SecurityOptions;
 import dev.sluice.common.security.ServerTlsMode;
@@ -20,6 +21,15 @@ final class SecurityChecks {
     private static final long WARNING_DAYS = 30;
 
     private SecurityChecks() {}
+
+    /** The JDK is slower, but no fault. */
+    static Finding provider() {
+        return Finding.fine(
+                "TLS provider",
+                BoringSsl.findUnavailability()
+                        .map(reason -> "JDK, because " + reason)
+                        .orElse("BoringSSL"));
+    }
 
     /** Adds the findings, and returns the server's TLS settings if a client can use them. */
     static Optional<TlsSettings> of(LocalServer server, List<Finding> findings) {
@@ -42,6 +52,7 @@ final class SecurityChecks {
             TlsSettings settings = ServerTlsMode.settings(config);
             Tls tls = Tls.ofServer(settings, server.use(), HostNames.SYSTEM);
             findings.add(expiry(about, tls.validUntil(), Instant.now()));
+            findings.add(Finding.fine("TLS provider of the " + server.kind(), tls.provider()));
             tls.warnings().forEach(warning -> findings.add(Finding.warning(about, "some peers reject it", warning)));
             boolean used = server.use().betweenServers();
             checkAccessRules(server, new ServerTlsMode(tls, used, false, false), findings);

@@ -45,6 +45,7 @@ final class NativeLibrariesTest {
             net.jpountz.lz4.LZ4Factory.nativeInstance();
             io.netty.channel.epoll.Epoll.ensureAvailability();
             org.apache.ratis.thirdparty.io.netty.channel.epoll.Epoll.ensureAvailability();
+            io.netty.handler.ssl.OpenSsl.ensureAvailability();
             org.jline.nativ.JLineNativeLoader.initialize();
             org.xerial.snappy.Snappy.compress("rows");
             java.nio.file.Files.copy(java.nio.file.Path.of("/proc/self/maps"), System.out);
@@ -100,7 +101,8 @@ final class NativeLibrariesTest {
                 .redirectOutput(log.toFile())
                 .start();
         String mappings = new InstalledPackage.Run(process, log).expectExit(0);
-        for (String name : List.of("rocksdb", "zstd", "lz4", "netty", "org_apache_ratis", "jline", "snappy")) {
+        for (String name : List.of(
+                "rocksdb", "zstd", "lz4", "netty_transport", "netty_tcnative", "org_apache_ratis", "jline", "snappy")) {
             assertThat(mappings).containsPattern("(?m)r-xp .*/native/\\w+/lib" + name + ".*\\.so$");
         }
     }

@@ -200,8 +200,12 @@ class TlsTest {
         }
     }
 
+    Tls load(TlsSettings settings) {
+        return new Tls(settings);
+    }
+
     private void start(boolean required, boolean certificateRequired) {
-        tls = new Tls(serversOwn);
+        tls = load(serversOwn);
         HttpRoutes routes = new HttpRoutes().get("/page", "a page", query -> RouteResponse.text("a page"));
         server = NettyRpcServer.start(
                 io,

@@ -132,7 +132,7 @@ final class RaftPort {
             SocketAddress local = ctx.channel().localAddress();
             if (in.getUnsignedShort(in.readerIndex()) == HANDSHAKE && tls != null) {
                 // Members always have certificates.
-                SslHandler decrypting = new SslHandler(tls.accepting(true), Tls.HANDSHAKES);
+                SslHandler decrypting = new SslHandler(tls.acceptingServer(), Tls.HANDSHAKES);
                 decrypting.handshakeFuture().addListener(done -> {
                     if (!done.isSuccess()) {
                         tls.failures().addIncoming(remote, local, HandshakeFailures.describe(done.cause()));

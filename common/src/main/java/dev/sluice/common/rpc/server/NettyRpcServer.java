@@ -110,7 +110,6 @@ public final class NettyRpcServer implements AutoCloseable {
                 .group(io.group())
                 .channel(io.serverSocketType())
                 .option(ChannelOption.SO_REUSEADDR, true)
-                .option(ChannelOption.SO_BACKLOG, 1024)
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
                 .childOption(

@@ -4,9 +4,9 @@ import dev.sluice.common.security.HandshakeFailures;
 import dev.sluice.common.security.ServerTlsMode;
 import dev.sluice.common.security.Tls;
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
-import io.netty.handler.ssl.SslHandler;
 import java.net.SocketAddress;
 import java.util.List;
 import java.util.concurrent.Future;
@@ -48,17 +48,15 @@ final class TlsSniffer extends ByteToMessageDecoder {
     @Override
     protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
         if (in.getByte(in.readerIndex()) == HANDSHAKE) {
-            SslHandler decrypting = new SslHandler(tls.accepting(port.certificateRequired()), Tls.HANDSHAKES);
-            decrypting.setHandshakeTimeoutMillis(handshakeMsMax);
             SocketAddress remote = ctx.channel().remoteAddress();
             SocketAddress local = ctx.channel().localAddress();
-            decrypting.handshakeFuture().addListener(done -> {
-                if (!done.isSuccess()) {
-                    tls.failures().addIncoming(remote, local, HandshakeFailures.describe(done.cause()));
-                }
-            });
+            ChannelHandler gate = tls.inbound()
+                    .newGate(
+                            port.certificateRequired(),
+                            handshakeMsMax,
+                            cause -> tls.failures().addIncoming(remote, local, HandshakeFailures.describe(cause)));
             ctx.pipeline().addAfter(ctx.name(), "certificate-expiry", new CertificateExpiryGuard(tls));
-            ctx.pipeline().replace(this, "tls", decrypting);
+            ctx.pipeline().replace(this, "tls-gate", gate);
         } else if (port.required()) {
             in.skipBytes(in.readableBytes());
             tls.failures()

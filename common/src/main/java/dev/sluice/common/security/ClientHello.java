@@ -1,0 +1,80 @@
+package dev.sluice.common.security;
+
+import io.netty.buffer.ByteBuf;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * What the first TLS record of a connection says about its client (RFC 8446, section 4.1.2).
+ *
+ * <p>Sluice's processes put two hints into the ALPN extension, which earlier releases ignore. The hints are not authenticated. They choose
+ * the queue and the provider of a handshake, and grant no rights.
+ *
+ * @param hasCommonGroup whether the client offers a key exchange that both providers have
+ * @param hasCommonKey whether the client says that it has no certificate, or one that both providers can verify
+ * @param isServer whether the client says that it is a server of the cluster
+ */
+record ClientHello(boolean hasCommonGroup, boolean hasCommonKey, boolean isServer) {
+    static final String COMMON_KEY_HINT = "sluice-common-key";
+    static final String SERVER_HINT = "sluice-server";
+
+    private static final ClientHello UNKNOWN = new ClientHello(false, false, false);
+    private static final int HANDSHAKE_RECORD = 22;
+    private static final int RECORD_LENGTH_OFFSET = 3;
+    private static final int RECORD_HEADER_BYTES = 5;
+
+    /** The message's type and length, the version and the random. */
+    private static final int FIXED_BYTES = 4 + 2 + 32;
+
+    private static final int GROUPS_EXTENSION = 10;
+    private static final int ALPN_EXTENSION = 16;
+
+    /** Whether the input holds a complete record, or cannot be the start of a handshake. */
+    static boolean hasArrived(ByteBuf input) {
+        int start = input.readerIndex();
+        return input.readableBytes() >= RECORD_HEADER_BYTES
+                && (input.getByte(start) != HANDSHAKE_RECORD
+                        || input.readableBytes()
+                                >= RECORD_HEADER_BYTES + input.getUnsignedShort(start + RECORD_LENGTH_OFFSET));
+    }
+
+    /** Consumes nothing. A hello that is malformed or spans several records has no property, so the JDK judges it. */
+    static ClientHello parse(ByteBuf input) {
+        try {
+            ByteBuf hello =
+                    longVector(input.slice().skipBytes(RECORD_LENGTH_OFFSET)).skipBytes(FIXED_BYTES);
+            hello.skipBytes(hello.readUnsignedByte()); // session id
+            hello.skipBytes(hello.readUnsignedShort()); // cipher suites
+            hello.skipBytes(hello.readUnsignedByte()); // compression methods
+            return ofExtensions(longVector(hello));
+        } catch (IndexOutOfBoundsException e) {
+            return UNKNOWN;
+        }
+    }
+
+    private static ClientHello ofExtensions(ByteBuf extensions) {
+        boolean hasCommonGroup = false;
+        List<String> hints = new ArrayList<>();
+        while (extensions.isReadable()) {
+            int type = extensions.readUnsignedShort();
+            ByteBuf body = longVector(extensions);
+            if (type == GROUPS_EXTENSION) {
+                ByteBuf groups = longVector(body);
+                while (groups.isReadable()) {
+                    hasCommonGroup |= BoringSsl.GROUP_IDS.contains(groups.readUnsignedShort());
+                }
+            } else if (type == ALPN_EXTENSION) {
+                ByteBuf names = longVector(body);
+                while (names.isReadable()) {
+                    hints.add(names.readSlice(names.readUnsignedByte()).toString(StandardCharsets.US_ASCII));
+                }
+            }
+        }
+        return new ClientHello(hasCommonGroup, hints.contains(COMMON_KEY_HINT), hints.contains(SERVER_HINT));
+    }
+
+    private static ByteBuf longVector(ByteBuf in) {
+        return in.readSlice(in.readUnsignedShort());
+    }
+}

@@ -1,0 +1,68 @@
+package dev.sluice.common.security;
+
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.ssl.SslProvider;
+import io.netty.util.ReferenceCountUtil;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+
+/** The contexts for inbound connections with one version of the certificate files: the JDK's, and BoringSSL's if possible. Thread-safe. */
+final class ServerContexts {
+    private final SslContext jdk;
+    private final String provider;
+    private @Nullable SslContext boringSsl;
+
+    private ServerContexts(SslContext jdk, @Nullable SslContext boringSsl, String provider) {
+        this.jdk = jdk;
+        this.boringSsl = boringSsl;
+        this.provider = provider;
+    }
+
+    static ServerContexts ofJdk(SslContextBuilder builder) throws SSLException {
+        return new ServerContexts(builder.sslProvider(SslProvider.JDK).build(), null, "JDK");
+    }
+
+    /** @param client a context for a trial handshake */
+    static ServerContexts ofBoth(SslContextBuilder builder, String keyAlgorithm, SslContext client)
+            throws SSLException {
+        SslContext jdk = builder.sslProvider(SslProvider.JDK).build();
+        Optional<String> unavailability = BoringSsl.findUnavailability();
+        if (unavailability.isPresent()) {
+            return new ServerContexts(jdk, null, "JDK, because " + unavailability.get());
+        }
+        if (!BoringSsl.signsWith(keyAlgorithm)) {
+            return new ServerContexts(jdk, null, "JDK, because BoringSSL needs an RSA or EC key, not " + keyAlgorithm);
+        }
+        try {
+            return new ServerContexts(jdk, BoringSsl.serverContext(builder, jdk, client), "BoringSSL");
+        } catch (SSLException e) {
+            return new ServerContexts(
+                    jdk, null, "JDK, because BoringSSL cannot use the key or a certificate: " + e.getMessage());
+        }
+    }
+
+    String provider() {
+        return provider;
+    }
+
+    SSLEngine newJdkEngine() {
+        return jdk.newEngine(ByteBufAllocator.DEFAULT);
+    }
+
+    /** The handler must be added to a pipeline, which frees its native memory. */
+    synchronized SslHandler newHandler(boolean prefersBoringSsl, Executor tasks) {
+        return (prefersBoringSsl && boringSsl != null ? boringSsl : jdk).newHandler(ByteBufAllocator.DEFAULT, tasks);
+    }
+
+    /** Frees the native context as soon as its last connection has closed. Later handlers use the JDK. */
+    synchronized void release() {
+        ReferenceCountUtil.release(boringSsl);
+        boringSsl = null;
+    }
+}
