@@ -13,6 +13,7 @@ import dev.sluice.benchmarks.load.SwitchBenchmark;
 import dev.sluice.benchmarks.load.VisibleBenchmark;
 import dev.sluice.benchmarks.meta.MetaBenchmark;
 import dev.sluice.benchmarks.serving.ServingBenchmark;
+import dev.sluice.benchmarks.tls.ReconnectBenchmark;
 import dev.sluice.benchmarks.tls.TlsBenchmark;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -38,6 +39,7 @@ import picocli.CommandLine.Command;
             ControlPlaneBenchmark.class,
             MetaBenchmark.class,
             TlsBenchmark.class,
+            ReconnectBenchmark.class,
             CommandLine.HelpCommand.class
         })
 public final class Benchmarks {
