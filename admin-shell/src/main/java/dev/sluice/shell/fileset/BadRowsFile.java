@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.bulkload.build.BadRow;
 import dev.sluice.bulkload.build.BadRowListener;
 import dev.sluice.bulkload.input.RowReaders;
+import dev.sluice.bulkload.store.FileFaults;
 import java.io.BufferedWriter;
 import java.io.IOException;
 import java.io.InputStream;
@@ -38,22 +39,22 @@ final class BadRowsFile implements BadRowListener, AutoCloseable {
      */
     static void requireSafeToWrite(Path file, List<Path> inputs) throws IOException {
         Path directory = file.toAbsolutePath().getParent();
-        if (directory == null || !Files.isDirectory(directory)) {
+        if (directory == null || !FileFaults.isDirectory(directory)) {
             throw new IOException(
                     "--bad-rows=" + file + ": directory " + directory + " does not exist: create it first");
         }
-        if (Files.isDirectory(file)) {
+        if (FileFaults.isDirectory(file)) {
             throw new IOException("--bad-rows=" + file + ": is a directory, expected a file");
         }
-        if (!Files.isWritable(Files.exists(file) ? file : directory)) {
+        if (!Files.isWritable(FileFaults.exists(file) ? file : directory)) {
             throw new IOException("--bad-rows=" + file + ": is not writable by this user");
         }
-        if (!Files.isRegularFile(file)) {
+        if (!FileFaults.isRegularFile(file)) {
             return;
         }
         for (Path input : inputs) {
             Path read = input.equals(RowReaders.STANDARD_INPUT) ? STANDARD_INPUT : input;
-            if (Files.exists(read) && Files.isSameFile(read, file)) {
+            if (FileFaults.exists(read) && Files.isSameFile(read, file)) {
                 throw new IOException("--bad-rows=" + file + ": is the input " + input + ": choose another file");
             }
         }

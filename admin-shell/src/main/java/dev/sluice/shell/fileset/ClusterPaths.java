@@ -2,6 +2,7 @@ package dev.sluice.shell.fileset;
 
 import dev.sluice.bulkload.store.BlockStoreException;
 import dev.sluice.bulkload.store.StorePlace;
+import dev.sluice.bulkload.store.StorePolicy;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -37,7 +38,8 @@ public final class ClusterPaths {
     public static StorePlace open(String place, List<String> suggested, List<String> given) throws BlockStoreException {
         int scheme = place.indexOf("://");
         if (scheme < 0) {
-            return StorePlace.open(place, List.of());
+            return StorePlace.open(
+                    place, given.stream().filter(StorePolicy::isRetryArgument).toList());
         }
         int path = (place + "/").indexOf('/', scheme + "://".length());
         String encoded = URLEncoder.encode(place.substring(path), StandardCharsets.UTF_8)

@@ -10,6 +10,7 @@ import dev.sluice.bulkload.input.RowReaders;
 import dev.sluice.bulkload.input.lake.LakeRequest;
 import dev.sluice.bulkload.input.lake.LakeSnapshot;
 import dev.sluice.bulkload.input.remote.StoreFileSystem;
+import dev.sluice.bulkload.store.FileFaults;
 import dev.sluice.bulkload.write.FileSetBuilder;
 import java.io.IOException;
 import java.nio.charset.Charset;
@@ -196,6 +197,17 @@ public final class InputOptions {
                 || names().stream().anyMatch(name -> ClusterPaths.isUri(name) || name.contains(".metadata.json"));
     }
 
+    /** The inputs that are paths of this machine, including standard input. */
+    public List<Path> localPaths() {
+        return lake.usesCatalog()
+                ? List.of()
+                : names().stream()
+                        .map(name -> name.startsWith("file:") ? ClusterPaths.of(name) : name)
+                        .filter(name -> !ClusterPaths.isUri(name))
+                        .map(Path::of)
+                        .toList();
+    }
+
     public List<Path> paths() {
         return inputs;
     }
@@ -233,7 +245,7 @@ public final class InputOptions {
         }
         List<Path> withoutFormat = new ArrayList<>();
         for (Path input : inputs) {
-            if (!Files.isDirectory(input)
+            if (!FileFaults.isDirectory(input)
                     && !RowReaders.hasFormatInName(input)
                     && !RowReaders.isParquet(input)
                     && !RowReaders.isExportMetadata(input)) {

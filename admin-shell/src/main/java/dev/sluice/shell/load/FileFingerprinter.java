@@ -2,9 +2,11 @@ package dev.sluice.shell.load;
 
 import dev.sluice.bulkload.input.remote.ContentChecksum;
 import dev.sluice.bulkload.input.remote.StoreFileSystem;
+import dev.sluice.bulkload.store.FileFaults;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -102,6 +104,9 @@ final class FileFingerprinter implements AutoCloseable {
         try {
             return Files.readAttributes(file, "unix:size,lastModifiedTime,ctime");
         } catch (IOException e) {
+            if (FileFaults.isTransient(e)) {
+                throw new UncheckedIOException(e);
+            }
             return Map.of(); // reading the file reports the cause
         }
     }

@@ -9,6 +9,7 @@ import dev.sluice.bulkload.fileset.TableFacts;
 import dev.sluice.bulkload.load.Export;
 import dev.sluice.bulkload.load.SetContent;
 import dev.sluice.bulkload.store.EachPartition;
+import dev.sluice.bulkload.store.FileFaults;
 import dev.sluice.bulkload.store.FileSetSource;
 import dev.sluice.bulkload.store.RetryingStore;
 import dev.sluice.bulkload.store.StorePlace;
@@ -19,7 +20,6 @@ import dev.sluice.common.ErrorCode;
 import dev.sluice.shell.fileset.ClusterPaths;
 import dev.sluice.wire.bulkload.StoreDirectory;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -94,7 +94,7 @@ final class FileSetInput implements LoadInput {
     }
 
     static boolean isSet(Path directory) {
-        return Files.isDirectory(directory) && Files.exists(directory.resolve(FileSetLocation.INFO_NAME));
+        return FileFaults.isDirectory(directory) && FileFaults.exists(directory.resolve(FileSetLocation.INFO_NAME));
     }
 
     /** Returns the store arguments that the cluster suggests for a place, if any. */

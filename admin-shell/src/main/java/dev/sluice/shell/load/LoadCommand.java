@@ -29,6 +29,7 @@ import dev.sluice.shell.fileset.StopOnExit;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -245,6 +246,7 @@ public final class LoadCommand implements Callable<Integer> {
             } catch (SourceException
                     | IOException
                     | UncheckedIOException
+                    | DirectoryIteratorException
                     | StoppedException
                     | ClientException
                     | IllegalArgumentException
@@ -277,11 +279,33 @@ public final class LoadCommand implements Callable<Integer> {
     private LoadResult run(LoadJob job, LoadSettings settings, RunConsole terminal)
             throws BuildException, SourceException, IOException, StoppedException {
         try (SluiceClient client = connection.connect(ClientOptions.DEFAULTS)) {
-            RetryingCluster cluster =
-                    new RetryingCluster(client.admin(), settings.app(), timeout, terminal.stop(), terminal::say);
-            try (RemoteInputs remote = new RemoteInputs(storeArgs, build.temporaryDirectory(), terminal.stop());
-                    LoadInput opened = open(cluster, settings, remote, terminal)) {
-                return job.run(cluster, opened).from(opened.snapshot());
+            boolean hasTimeout = spec.commandLine().getParseResult().hasMatchedOption("--timeout");
+            RetryingCluster cluster = new RetryingCluster(
+                    client.admin(),
+                    settings.app(),
+                    timeout,
+                    hasTimeout,
+                    new SystemClock(),
+                    terminal.stop(),
+                    terminal::say);
+            MountRetries retries = new MountRetries(storeArgs, terminal);
+            while (true) {
+                boolean isRepeatable = true;
+                try (RemoteInputs remote = new RemoteInputs(storeArgs, build.temporaryDirectory(), terminal.stop());
+                        LoadInput opened = open(cluster, settings, remote, terminal)) {
+                    isRepeatable = opened.isRepeatable();
+                    return job.run(cluster, opened).from(opened.snapshot());
+                } catch (SourceException | IOException | RuntimeException | InternalError e) {
+                    if (job.mayHaveStarted() || e instanceof LoadFailure || e instanceof ClientException) {
+                        throw e;
+                    }
+                    Optional<Throwable> fault = MountRetries.findFault(e, input.localPaths());
+                    if (fault.isEmpty() || !isRepeatable) {
+                        throw e;
+                    }
+                    retries.backOff(fault.get());
+                    cluster.restartTimeout();
+                }
             }
         }
     }

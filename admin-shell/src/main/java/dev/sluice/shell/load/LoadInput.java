@@ -31,6 +31,11 @@ interface LoadInput extends AutoCloseable {
         return Optional.empty();
     }
 
+    /** False for a stream, which can be read only once. */
+    default boolean isRepeatable() {
+        return true;
+    }
+
     /** A root to use if neither the user nor the cluster names one. */
     default Optional<String> fallbackRoot() {
         return Optional.empty();

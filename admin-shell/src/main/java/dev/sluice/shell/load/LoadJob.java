@@ -5,6 +5,8 @@ import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.ColumnCounts;
 import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.fileset.TableFacts;
+import dev.sluice.bulkload.store.BlockStoreException;
+import dev.sluice.bulkload.store.MountPoints;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.client.ClientException;
 import dev.sluice.client.LoadTargets;
@@ -12,6 +14,7 @@ import dev.sluice.client.OperationTracker;
 import dev.sluice.client.OperationTracker.Forecast;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.FormatFeature;
+import dev.sluice.common.rpc.StoreHints;
 import dev.sluice.common.time.Clock;
 import dev.sluice.common.view.CountFormat;
 import dev.sluice.shell.fileset.BuildArguments;
@@ -23,6 +26,8 @@ import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.bulkload.QueryLoadTargetResponse;
 import dev.sluice.wire.bulkload.StoreDirectory;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,6 +58,7 @@ final class LoadJob implements AutoCloseable {
         return starter != null && starter.mayHaveStarted();
     }
 
+    /** May be called again after a failure, unless a load {@link #mayHaveStarted}. */
     LoadResult run(RetryingCluster cluster, LoadInput input)
             throws BuildException, SourceException, IOException, StoppedException {
         QueryLoadTargetResponse first = locateRoot(cluster, input);
@@ -64,6 +70,8 @@ final class LoadJob implements AutoCloseable {
         int partitions = newApp.partitions(target, input, terminal);
         newApp.requireSlots(cluster, target, settings.app(), partitions);
         StoreDirectory root = target.getDirectory();
+        requireMounted(target);
+        close();
         RunDirectory runs = new RunDirectory(
                 ClusterPaths.open(root.getPlace(), root.getArgs(), settings.storeArgs()),
                 root,
@@ -78,7 +86,7 @@ final class LoadJob implements AutoCloseable {
             removeOldRuns(runs, cluster, input);
             try (RunLease lease = new RunLease(runs)) {
                 run = lease.run();
-                requireShared(runs, run, cluster);
+                requireShared(runs, run, cluster, target);
                 try (PrefetchHints hints = new PrefetchHints(
                         new LoadTargets(cluster.admin())::prefetch,
                         settings.source(root.getProvider(), runs.setInCluster(run)),
@@ -324,7 +332,27 @@ final class LoadJob implements AutoCloseable {
         }
     }
 
-    private static void requireShared(RunDirectory runs, String run, RetryingCluster cluster) throws StoppedException {
+    /** An existing directory that no load has used yet is more likely to have wrong permissions, which the first write reports. */
+    private void requireMounted(QueryLoadTargetResponse target) throws BlockStoreException {
+        String root = target.getDirectory().getPlace();
+        if (!ClusterPaths.isUri(root) && (hasUsedRoot(target) || Files.notExists(Path.of(root)))) {
+            MountPoints.requireMounted(Path.of(root));
+        }
+        Optional<Path> temporary = arguments.temporaryDirectory().filter(Files::notExists);
+        if (temporary.isPresent()) {
+            MountPoints.requireMounted(temporary.get());
+        }
+    }
+
+    private static boolean hasUsedRoot(QueryLoadTargetResponse target) {
+        StoreDirectory root = target.getDirectory();
+        return target.getLoads().stream()
+                .anyMatch(load -> load.getProvider().equals(root.getProvider())
+                        && load.getDirectory().startsWith(ClusterPaths.below(root.getPath(), "")));
+    }
+
+    private void requireShared(RunDirectory runs, String run, RetryingCluster cluster, QueryLoadTargetResponse target)
+            throws BlockStoreException, StoppedException {
         String root = runs.rootInCluster().getPlace();
         try {
             cluster.locate(root, runs.pathBelowRoot(run, RunDirectory.Marker.OWNER));
@@ -332,14 +360,22 @@ final class LoadJob implements AutoCloseable {
             if (e.error() != ErrorCode.ERR_FILE_OPERATION_FAILED) {
                 throw e;
             }
-            String remedy = e.hint().contains("permission denied") && !ClusterPaths.isUri(root)
+            boolean isLocal = !ClusterPaths.isUri(root);
+            boolean mayBeUnmounted = isLocal && StoreHints.isMissing(e.hint());
+            String remedy = e.hint().contains("permission denied") && isLocal
                     ? "give the root the servers' group and mode 2750, or load with umask 022"
-                    : "use a --root that this machine shares with all servers";
+                    : (mayBeUnmounted ? "check that it is mounted on both machines, or " : "")
+                            + "use a --root that this machine shares with all servers";
+            String message = "the meta leader cannot read a file that was just written to " + root + ": " + remedy
+                    + " (" + e.hint() + ")";
+            // Any other root is probably a directory of this machine alone, so only a scheduler should wait.
+            boolean isConfigured = settings.root().isEmpty()
+                    || !root.equals(runs.rootInCluster().getPath());
+            if (mayBeUnmounted && (isConfigured || hasUsedRoot(target))) {
+                throw new BlockStoreException(BlockStoreException.Kind.TRANSIENT, message, e);
+            }
             throw new LoadFailure(
-                    LoadFailure.Kind.FAILED,
-                    "the meta leader cannot read a file that was just written to " + root + ": " + remedy + " ("
-                            + e.hint() + ")",
-                    e);
+                    mayBeUnmounted ? LoadFailure.Kind.STORE_UNAVAILABLE : LoadFailure.Kind.FAILED, message, e);
         }
     }
 
@@ -393,6 +429,7 @@ final class LoadJob implements AutoCloseable {
     public void close() {
         if (opened != null) {
             opened.close();
+            opened = null;
         }
     }
 }

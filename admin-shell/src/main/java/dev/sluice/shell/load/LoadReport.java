@@ -1,6 +1,5 @@
 package dev.sluice.shell.load;
 
-import dev.sluice.bulkload.store.StorePolicy;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.client.ClientException;
 import dev.sluice.common.ErrorCode;
@@ -40,7 +39,7 @@ record LoadReport(PrintWriter out, RunConsole terminal, boolean isJson, String a
                     ? new LoadFailure(LoadFailure.Kind.NOT_STARTED, message, failure)
                     : LoadFailure.of(refusal.error(), message);
         }
-        if (StorePolicy.isTransient(failure)) {
+        if (MountRetries.isTransient(failure)) {
             return new LoadFailure(LoadFailure.Kind.STORE_UNAVAILABLE, message + StoreHints.TRANSIENT, failure);
         }
         boolean isUsage = failure instanceof IllegalArgumentException

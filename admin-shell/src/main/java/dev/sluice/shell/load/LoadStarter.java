@@ -9,6 +9,7 @@ import dev.sluice.client.OperationId;
 import dev.sluice.client.OperationTracker;
 import dev.sluice.client.OperationTracker.StartedLoad;
 import dev.sluice.common.ErrorCode;
+import dev.sluice.common.rpc.StoreHints;
 import dev.sluice.common.time.Clock;
 import dev.sluice.wire.bulkload.BulkLoadControlType;
 import dev.sluice.wire.bulkload.ExportCheck;
@@ -131,6 +132,7 @@ final class LoadStarter {
     Outcome start(LoadInput.Prepared prepared, ExportCheck check)
             throws SourceException, IOException, StoppedException {
         LoadInput.Prepared set = prepared;
+        MountRetries retries = new MountRetries(settings.storeArgs(), terminal);
         while (true) {
             QueryLoadTargetResponse target = cluster.target();
             Optional<LoadOfRun> load = findStarted(target, set.identity().fingerprint());
@@ -155,7 +157,7 @@ final class LoadStarter {
                         "load " + running.get().getLoadId() + " of app '" + settings.app()
                                 + "' has not ended (query_bulk_load_status shows it; a held load waits for publish_bulk_load or cancel_bulk_load)");
             } else {
-                Optional<Outcome> outcome = request(set, check, target);
+                Optional<Outcome> outcome = request(set, check, target, retries);
                 if (outcome.isPresent()) {
                     return outcome.get();
                 }
@@ -164,7 +166,8 @@ final class LoadStarter {
     }
 
     /** Empty if the request has to be repeated, unless it turns out to have been executed. */
-    private Optional<Outcome> request(LoadInput.Prepared set, ExportCheck check, QueryLoadTargetResponse target)
+    private Optional<Outcome> request(
+            LoadInput.Prepared set, ExportCheck check, QueryLoadTargetResponse target, MountRetries retries)
             throws IOException, StoppedException {
         long latest = target.getLoads().stream()
                 .mapToLong(TargetLoad::getLoadId)
@@ -204,6 +207,11 @@ final class LoadStarter {
             if (!mayHaveStarted) {
                 // Another client's load of the same finished set must not be taken for this run's.
                 runs.delete(writer.run(), RunDirectory.Marker.START);
+            }
+            if (e.error() == ErrorCode.ERR_OBJECT_NOT_FOUND && StoreHints.isMissing(e.hint())) {
+                // This run has just seen the set. A new meta leader may not have its mount yet.
+                retries.backOff(e);
+                return Optional.empty();
             }
             if (!isUnanswered && e.error() != ErrorCode.ERR_BUSY) {
                 throw e;

@@ -6,6 +6,7 @@ import dev.sluice.client.LoadStatus;
 import dev.sluice.client.OperationId;
 import dev.sluice.client.OperationTracker;
 import dev.sluice.common.ErrorCode;
+import dev.sluice.common.rpc.StoreHints;
 import dev.sluice.common.time.RateMeter;
 import dev.sluice.shell.display.LoadExplanation;
 import dev.sluice.shell.display.LoadView;
@@ -71,7 +72,12 @@ record LoadWatch(RetryingCluster cluster, LoadSettings settings, RunConsole term
                     terminal.warn(failure.getMessage() + "; loading again");
                     return End.LOAD_AGAIN;
                 }
-                throw failure;
+                // The next run writes a new set, unless the input is a finished set that is loaded in place.
+                boolean hasLostOwnFile = StoreHints.isMissing(status.hint())
+                        && load.start().directory().contains(load.run());
+                throw hasLostOwnFile
+                        ? new LoadFailure(LoadFailure.Kind.STORE_UNAVAILABLE, String.valueOf(failure.getMessage()))
+                        : failure;
             }
             if (settings.conditions().holds() && status.isHeld()) {
                 return End.HELD;

@@ -8,7 +8,6 @@ import dev.sluice.client.LoadTargets;
 import dev.sluice.client.OperationTracker;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.time.Clock;
-import dev.sluice.common.time.SystemClock;
 import dev.sluice.wire.bulkload.ExportCheck;
 import dev.sluice.wire.bulkload.ExportVerdict;
 import dev.sluice.wire.bulkload.QueryLoadTargetRequest;
@@ -40,20 +39,30 @@ final class RetryingCluster {
     private final long timeoutMs;
     private final StopSignal stop;
     private final Consumer<String> notices;
-    private final Clock clock = new SystemClock();
+    private final Clock clock;
     private long deadlineMs;
+    private boolean isAddressTrusted;
 
     /** The brief timeout does not apply to a store. */
     private volatile long storeDeadlineMs;
 
-    RetryingCluster(AdminClient admin, String app, Duration timeout, StopSignal stop, Consumer<String> notices) {
+    /** @param waitsForFirstAnswer whether the whole timeout also applies to a cluster that has never answered */
+    RetryingCluster(
+            AdminClient admin,
+            String app,
+            Duration timeout,
+            boolean waitsForFirstAnswer,
+            Clock clock,
+            StopSignal stop,
+            Consumer<String> notices) {
+        this.isAddressTrusted = waitsForFirstAnswer;
         this.notices = notices;
         this.admin = admin;
         this.app = app;
+        this.clock = clock;
         this.timeoutMs = timeout.toMillis();
         this.stop = stop;
         restartTimeout();
-        restartBriefTimeout();
         new OperationTracker(admin).onStoreWait(this::keepsWaitingForStore);
     }
 
@@ -99,16 +108,19 @@ final class RetryingCluster {
     /** Makes an idempotent call. After the timeout it throws the last failure. */
     <T> T call(Supplier<T> call) throws StoppedException {
         boolean hasReportedOutage = false;
+        long briefDeadlineMs = clock.nowMs() + BRIEF_TIMEOUT_MS;
         while (true) {
             stop.throwIfStopped();
             try {
                 T answer = call.get();
+                isAddressTrusted = true;
                 if (hasReportedOutage) {
                     notices.accept("the meta leader answers again");
                 }
                 return answer;
             } catch (ClientException e) {
-                if (!isUnanswered(e) || !pause()) {
+                isAddressTrusted |= !isUnanswered(e);
+                if (!isUnanswered(e) || (!isAddressTrusted && clock.nowMs() >= briefDeadlineMs) || !pause()) {
                     throw e;
                 }
                 if (!hasReportedOutage) {

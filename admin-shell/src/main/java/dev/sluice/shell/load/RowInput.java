@@ -9,6 +9,7 @@ import dev.sluice.bulkload.input.LakeRows;
 import dev.sluice.bulkload.input.RowReaders;
 import dev.sluice.bulkload.input.lake.LakeSnapshot;
 import dev.sluice.bulkload.input.remote.StoreFileSystem;
+import dev.sluice.bulkload.store.FileFaults;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.bulkload.write.FileSetBuilder;
 import dev.sluice.common.time.SystemClock;
@@ -18,7 +19,6 @@ import dev.sluice.shell.fileset.BuildArguments;
 import dev.sluice.shell.fileset.InputOptions;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -70,7 +70,7 @@ final class RowInput implements LoadInput {
         // /dev/stdin may be a regular file, but reading it twice can move the offset of the build.
         boolean isStream = input.paths().contains(RowReaders.STANDARD_INPUT)
                 || files.stream()
-                        .anyMatch(file -> !Files.isRegularFile(file)
+                        .anyMatch(file -> !FileFaults.isRegularFile(file)
                                 || file.startsWith("/dev/fd")
                                 || file.startsWith("/dev/stdin"));
         this.fingerprinter =
@@ -83,6 +83,11 @@ final class RowInput implements LoadInput {
         choosesPartitions = true;
         long wanted = Math.max(Math.max(PARTITIONS_MIN, liveNodes), rows.bytesTotal() / BYTES_PER_PARTITION);
         return Integer.highestOneBit(2 * (int) Math.min(wanted, PARTITIONS_MAX) - 1);
+    }
+
+    @Override
+    public boolean isRepeatable() {
+        return fingerprinter != null || !snapshot().isEmpty();
     }
 
     @Override
@@ -138,7 +143,7 @@ final class RowInput implements LoadInput {
         FileSetBuilder builder = input.configure(writer.builder(partitionsMin, isChangesOnly, mode));
         BuildResult result = arguments.build(
                 choosesPartitions ? builder.addingPartitions(BYTES_PER_PARTITION, PARTITIONS_MAX) : builder,
-                fingerprinter == null && snapshot().isEmpty() ? new FingerprintedRows(rows, streamed) : rows,
+                isRepeatable() ? rows : new FingerprintedRows(rows, streamed),
                 terminal.stop(),
                 terminal.display());
         int partitions = result.manifests().size();

@@ -19,6 +19,8 @@ import dev.sluice.shell.fileset.OpenFileSet;
 import dev.sluice.wire.bulkload.StoreDirectory;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -59,6 +61,7 @@ final class RunDirectory implements AutoCloseable {
     static final String TOP = "sluice-load";
     static final String RUN = "[0-9]{8}T[0-9]{6}Z-[0-9a-f]{8}";
     private static final Pattern ENTRY = Pattern.compile("(" + RUN + ")(\\.[a-z]+)?");
+    private static final Pattern TEMPORARY = Pattern.compile(TOP + "-" + RUN);
     private static final int MARKER_BYTES_MAX = 64 << 10;
 
     /** The levels below a run's directory: app, partition and file. */
@@ -135,6 +138,10 @@ final class RunDirectory implements AutoCloseable {
 
     String pathBelowRoot(String run, Marker marker) {
         return String.join("/", levels) + "/" + marker.of(run);
+    }
+
+    static boolean namesTemporaryFile(String message) {
+        return TEMPORARY.matcher(message).find();
     }
 
     Path temporaryDirectory(String run) {
@@ -225,7 +232,11 @@ final class RunDirectory implements AutoCloseable {
 
     void deleteTemporaryFiles(String run) throws IOException {
         if (Files.exists(temporaryDirectory(run))) {
-            new LocalFileSystem().deleteTree(temporaryDirectory(run));
+            try {
+                new LocalFileSystem().deleteTree(temporaryDirectory(run));
+            } catch (UncheckedIOException | DirectoryIteratorException e) {
+                throw new IOException(e.getMessage(), e);
+            }
         }
     }
 

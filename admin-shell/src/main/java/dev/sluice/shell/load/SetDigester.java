@@ -25,7 +25,8 @@ record SetDigester(Optional<Path> temporaryDirectory, RunConsole terminal) {
     private static final long BYTES_MAX = 128L << 20;
 
     /** Empty for a large or unreadable set, and if a row expires: its TTL may be relative, so that a rerun would look like other content. */
-    String digest(FileSetSource source, BulkLoadInfo info, long bytes) throws StoppedException {
+    String digest(FileSetSource source, BulkLoadInfo info, long bytes)
+            throws IOException, SourceException, StoppedException {
         if (bytes > BYTES_MAX || info.savedApp().isPresent() || info.valueVersion() != BulkLoadInfo.VALUE_VERSION) {
             return "";
         }
@@ -46,6 +47,10 @@ record SetDigester(Optional<Path> temporaryDirectory, RunConsole terminal) {
                 new LocalFileSystem().deleteTree(directory);
             }
         } catch (IOException | SourceException e) {
+            if (MountRetries.isTransient(e)) {
+                // Without its digest, a corrected export could be refused.
+                throw e;
+            }
             terminal.warn("could not read the rows of the set to compare them with other exports: " + e.getMessage());
             return "";
         }

@@ -13,10 +13,17 @@ public final class StoreHints {
     /** Follows the message of a fault that has outlasted its retries. The same operation may succeed later. */
     public static final String TRANSIENT = " (transient store fault)";
 
+    /** In the status of a replica that waits for a file. The meta leader then checks whether the set still has the file. */
+    public static final String UNSEEN = "no such file on this server";
+
     private StoreHints() {}
 
     public static boolean isPending(ErrorCode error, String hint) {
         return error == ErrorCode.ERR_FS_INTERNAL && hint.endsWith(PENDING);
+    }
+
+    public static boolean isMissing(String hint) {
+        return hint.contains(": no such file");
     }
 
     public static boolean isTransient(String hint) {

@@ -102,6 +102,26 @@ public final class FaultyDisks {
         set('E', directory, 0);
     }
 
+    /** Makes the directory look like the mount point of an absent mount: empty, and not writable. */
+    public void unmount(Path directory) {
+        set('M', directory, 0);
+    }
+
+    /** Fails writes and fsyncs with EDQUOT. */
+    public void exceedQuota(Path directory) {
+        set('Q', directory, 0);
+    }
+
+    /** Fails three consecutive calls of any kind with EIO, counting from 1. Only for a single process. */
+    public void failCalls(Path directory, int first) {
+        set('N', directory, first);
+    }
+
+    /** Whether the process has reached the calls of {@link #failCalls}. */
+    public boolean haveCallsFailed() {
+        return Files.notExists(control);
+    }
+
     /** Makes statvfs report these constant sizes. Writes still succeed. */
     public void fakeSpace(Path directory, long freeBytes, long capacityBytes) {
         faults.put(new Fault('C', directory.toAbsolutePath()), capacityBytes);

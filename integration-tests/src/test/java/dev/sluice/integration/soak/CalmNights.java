@@ -16,10 +16,12 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /** The production guide's app with nobody on duty: the manual's script loads it every night, while {@link BusyClient}s use it. */
 final class CalmNights {
+    private static final Pattern FAULT_REPORT = Pattern.compile("waiting:|retries after an error");
     private static final int QUIET_ENTITIES = 2000;
     private static final int ROUNDS_BEFORE_LOAD = Effort.count(50, 500);
 
@@ -110,7 +112,8 @@ final class CalmNights {
     /** Returns once the script has reported that it waits and the time has passed, or when it has ended. */
     void letWait(Process script, Duration time) throws InterruptedException {
         cluster.eventually("a report of the fault")
-                .until(() -> !script.isAlive() || Files.readString(log()).contains("waiting:"));
+                .until(() -> !script.isAlive()
+                        || FAULT_REPORT.matcher(Files.readString(log())).find());
         script.waitFor(time.toMillis(), TimeUnit.MILLISECONDS);
     }
 

@@ -114,13 +114,18 @@ final class ProductionMonthTest {
     @Test
     void aCalmMonthHasNoRefusalNoClientErrorAndNoOperator() throws Exception {
         FaultyDisks store = new FaultyDisks(directory.resolve("faults"));
+        FaultyDisks ofOneServer = new FaultyDisks(directory.resolve("faults-of-one"));
+        List<FaultyDisks> mounts = List.of(store, ofOneServer);
         cluster.servers().forEach(server -> server.useFaults(store));
+        cluster.replicaServers().get(0).useFaults(ofOneServer);
         CalmNights nights = new CalmNights(cluster, guide, startOldRelease(), directory.resolve("nightly"));
         for (int day = 1; day <= Effort.count(3, NIGHTS); day++) {
             // A fault begins before the backup is due, so it affects both the backup and the load.
             switch (day % 6) {
-                case 2 -> store.hang(cluster.store());
-                case 4 -> store.fail(cluster.store());
+                case 2 -> mounts.forEach(mount -> mount.hang(cluster.store()));
+                case 3 -> ofOneServer.unmount(cluster.store());
+                case 4 -> mounts.forEach(mount -> mount.fail(cluster.store()));
+                case 5 -> mounts.forEach(mount -> mount.unmount(cluster.store()));
                 default -> {}
             }
             cluster.beginDay(day);
@@ -130,10 +135,10 @@ final class ProductionMonthTest {
                 cluster.awaitFormat(FormatVersions.NEWEST);
                 nights.upgrade();
             } else {
-                Duration fault = Duration.ofSeconds(day == 8 ? 105 : 10);
+                Duration fault = Duration.ofSeconds(day == 8 || day == 9 ? 105 : day == 3 ? 0 : 10);
                 List<String> exitCodes = nights.runNight(script -> {
                     nights.letWait(script, fault);
-                    store.healAll();
+                    mounts.forEach(FaultyDisks::healAll);
                 });
                 assertThat(exitCodes).as("the attempts of night %s", day).containsExactly("0");
             }

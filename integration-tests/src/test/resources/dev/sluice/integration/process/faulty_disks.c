@@ -6,8 +6,12 @@
  *   D  each write and fsync takes VALUE ms longer      E  calls that write fail with EIO
  *   R  reads of SST files block                        S  each read of an SST file and each fsync takes VALUE ms longer
  *   F  statvfs reports VALUE free bytes                C  statvfs reports a capacity of VALUE bytes
+ *   M  the directory is an empty, read-only mount point
+ *   N  the VALUE-th call and the two after it fail with EIO, and the file is then deleted
+ *   Q  writes fail with EDQUOT
  */
 #define _GNU_SOURCE
+#include <dirent.h>
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -23,7 +27,7 @@
 
 /* The start of struct statvfs on 64-bit Linux. The header is not included, because its prototypes would conflict. */
 struct space { unsigned long block_size, fragment_size, blocks, free, available; };
-enum access { READS, CHANGES_NAMES, WRITES, SYNCS };
+enum access { INSPECTS, READS, CHANGES_NAMES, WRITES, SYNCS };
 
 /* Returns the value of the path's fault of that kind, or -1. */
 static long long fault(const char *rules, char kind, const char *path) {
@@ -50,6 +54,31 @@ static void pause_ms(long long ms) {
     while (nanosleep(&left, &left) && errno == EINTR) {}
 }
 
+/* Returns the errno of the faults M, N and Q, or 0. */
+static int mount_error(const char *rules, enum access access, const char *path) {
+    static long long calls;
+    long long first = fault(rules, 'N', path), call = first < 0 ? 0 : __sync_add_and_fetch(&calls, 1);
+    if (first >= 0 && call >= first) {
+        if (call >= first + 2) {
+            syscall(SYS_unlinkat, AT_FDCWD, getenv("SLUICE_DISK_FAULTS"), 0);
+            calls = 0;
+        }
+        return EIO;
+    }
+    if (fault(rules, 'M', path) >= 0) {
+        if (access > READS) return EACCES;
+        if (fault(rules, 'M', strndupa(path, strrchr(path, '/') - path)) >= 0) return ENOENT;
+    }
+    return access >= WRITES && fault(rules, 'Q', path) >= 0 ? EDQUOT : 0;
+}
+
+static int is_unmounted(const char *path) {
+    char rules[4096];
+    int saved = errno, found = read_rules(rules, sizeof rules) && fault(rules, 'M', path) >= 0;
+    errno = saved;
+    return found;
+}
+
 /* Applies the faults of an absolute path, or else of the descriptor. Returns nonzero if the call must fail. */
 static int fails(enum access access, int fd, const char *path) {
     char rules[4096], link[32], target[PATH_MAX];
@@ -60,6 +89,11 @@ static int fails(enum access access, int fd, const char *path) {
             ssize_t length = readlink(link, target, sizeof target - 1);
             target[length < 0 ? 0 : length] = 0;
             path = target;
+        }
+        int error = mount_error(rules, access, path);
+        if (error || access == INSPECTS) {
+            errno = error ? error : saved;
+            return error;
         }
         int reads_table = access == READS && fd >= 0 && strstr(path, ".sst");
         while (fault(rules, 'H', path) >= 0 || (reads_table && fault(rules, 'R', path) >= 0)
@@ -102,7 +136,24 @@ WRAP(int, link, (const char *p, const char *to), (p, to), CHANGES_NAMES, -1, to)
 WRAP(ssize_t, read, (int f, void *b, size_t n), (f, b, n), READS, f, NULL)
 WRAP(ssize_t, pread, (int f, void *b, size_t n, off_t o), (f, b, n, o), READS, f, NULL)
 WRAP(ssize_t, pread64, (int f, void *b, size_t n, off64_t o), (f, b, n, o), READS, f, NULL)
-WRAP(int, access, (const char *p, int m), (p, m), READS, -1, p)
+WRAP(int, access, (const char *p, int m), (p, m), m & W_OK && is_unmounted(p) ? CHANGES_NAMES : READS, -1, p)
+WRAP(int, stat64, (const char *p, void *s), (p, s), INSPECTS, -1, p)
+WRAP(int, lstat64, (const char *p, void *s), (p, s), INSPECTS, -1, p)
+WRAP(int, __xstat64, (int v, const char *p, void *s), (v, p, s), INSPECTS, -1, p)
+WRAP(int, __lxstat64, (int v, const char *p, void *s), (v, p, s), INSPECTS, -1, p)
+WRAP(int, statx, (int f, const char *p, int flags, unsigned m, void *s), (f, p, flags, m, s), INSPECTS, f, p)
+
+struct dirent64 *readdir64(DIR *directory) {
+    REAL(readdir64);
+    return fails(INSPECTS, dirfd(directory), NULL) ? NULL : real(directory);
+}
+
+DIR *opendir(const char *path) {
+    REAL(opendir);
+    DIR *directory = fails(INSPECTS, -1, path) ? NULL : real(path);
+    while (directory && is_unmounted(path) && readdir(directory)) {}
+    return directory;
+}
 
 #define WRAP_OPEN(name) \
     int name(const char *path, int flags, ...) { \

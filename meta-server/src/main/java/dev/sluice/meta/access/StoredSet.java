@@ -6,9 +6,11 @@ import dev.sluice.bulkload.fileset.SavedApp;
 import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.load.LoadPlan;
 import dev.sluice.bulkload.store.BlockStore;
+import dev.sluice.bulkload.store.FileFaults;
 import dev.sluice.bulkload.store.LocalBlockStore;
 import dev.sluice.bulkload.store.LocalPaths;
 import dev.sluice.bulkload.store.PartitionSource;
+import dev.sluice.bulkload.store.StorePolicy;
 import dev.sluice.common.ErrorCode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -54,7 +56,7 @@ public record StoredSet(String place, String cluster, String app, Optional<Saved
                     directory.toString(),
                     "cannot be listed: " + e.getMessage(),
                     ErrorCode.ERR_FS_INTERNAL,
-                    Remedy.FIX_THE_SOURCE,
+                    StorePolicy.isTransient(e) || FileFaults.isTransient(e) ? Remedy.RETRY : Remedy.FIX_THE_SOURCE,
                     e);
         }
         if (reached.size() > LoadPlan.ALLOWED_SETS_MAX) {

@@ -140,6 +140,8 @@ public final class LoadDriver implements StateListener, AutoCloseable {
                                     LoadWire.reports(loadReport.getMembers()));
         }
         if (isNews) {
+            pinning.recheckIfMissed(
+                    load, gpid, reportsOf(load).of(gpid.partitionIndex()).values());
             decisions.scheduleEvaluation(gpid.appId());
             turns.scheduleUpdate();
         }

@@ -3,16 +3,21 @@ package dev.sluice.meta.load;
 import dev.sluice.bulkload.load.LoadError;
 import dev.sluice.bulkload.load.LoadPlan;
 import dev.sluice.bulkload.load.app.AppLoad;
+import dev.sluice.bulkload.load.app.AppPhase;
 import dev.sluice.bulkload.load.app.GenerationSizes;
 import dev.sluice.bulkload.load.app.LoadChange;
 import dev.sluice.bulkload.load.app.SetSize;
 import dev.sluice.bulkload.load.app.TableSize;
+import dev.sluice.bulkload.load.member.MemberReport;
 import dev.sluice.common.FormatFeature;
+import dev.sluice.common.Gpid;
+import dev.sluice.common.rpc.StoreHints;
 import dev.sluice.common.time.Backoff;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.meta.leader.MetaLeader;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -36,6 +41,8 @@ final class ManifestPinning {
     private final LoadDecisions decisions;
     /** The ids of loads whose manifests are being read or committed, so that they are not read twice. */
     private final Set<Long> reading = new HashSet<>();
+
+    private final Set<Gpid> rechecking = new HashSet<>();
 
     ManifestPinning(
             MetaLeader leader,
@@ -67,6 +74,22 @@ final class ManifestPinning {
                 SizeGuard.now(leader),
                 set -> loop.execute(() -> guardSize(load.plan(), set, 1)),
                 error -> loop.execute(() -> fail(appId, loadId, error)));
+    }
+
+    /** A replica cannot tell a deleted file from a fault of its own mount. The load fails if this server misses the file too. */
+    void recheckIfMissed(AppLoad load, Gpid gpid, Collection<MemberReport> members) {
+        if (load.phase() instanceof AppPhase.Downloading
+                && !load.needsManifests()
+                && members.stream().anyMatch(member -> member.message().contains(StoreHints.UNSEEN))
+                && rechecking.add(gpid)) {
+            manifests.findDeleted(
+                    load,
+                    gpid.partitionIndex(),
+                    deleted -> loop.execute(() -> {
+                        rechecking.remove(gpid);
+                        deleted.ifPresent(error -> fail(gpid.appId(), load.loadId(), error));
+                    }));
+        }
     }
 
     private void fail(int appId, long loadId, LoadError error) {

@@ -12,7 +12,9 @@ import dev.sluice.bulkload.load.LoadSource;
 import dev.sluice.bulkload.load.app.AppLoad;
 import dev.sluice.bulkload.load.app.ManifestPin;
 import dev.sluice.bulkload.load.app.TableSize;
+import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.store.BlockStores;
+import dev.sluice.bulkload.store.ExpectedFiles;
 import dev.sluice.bulkload.store.FileSetSource;
 import dev.sluice.bulkload.store.PartitionSource;
 import dev.sluice.bulkload.store.StorePolicy;
@@ -22,6 +24,7 @@ import dev.sluice.common.FormatFeature;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -82,6 +85,33 @@ final class ManifestReader implements AutoCloseable {
                 source -> readManifests(load, work, readInfo(source, load), formatCheck(load, format), now));
     }
 
+    /** Looks for a partition's files again. Reports, on any thread, the error if one was deleted or replaced, and else nothing. */
+    void findDeleted(AppLoad load, int index, Consumer<Optional<LoadError>> result) {
+        LoadSource set = load.plan().source();
+        threads.executeLong(set.provider(), ownerOf(set), onProgress -> {
+            Optional<LoadError> deleted = Optional.empty();
+            try {
+                PartitionSource partition = new FileSetSource(expected(set), set.location()).partition(index);
+                partition.checkSizes(partition.readManifest(load.order(index).manifestDigest()));
+            } catch (SourceException e) {
+                // This server's own faults say nothing about the set.
+                if (e.code() == ErrorCode.ERR_CORRUPTION) {
+                    deleted = Optional.of(error(inPartition(load.plan().appId() + "." + index, e)));
+                }
+            } finally {
+                result.accept(deleted);
+            }
+        });
+    }
+
+    private BlockStore expected(LoadSource set) throws SourceException {
+        return ExpectedFiles.onMetaLeader(stores.require(set.provider()), set.location());
+    }
+
+    private static String ownerOf(LoadSource set) {
+        return StoreExecutors.owner(set.root() + "/" + set.cluster(), set.app());
+    }
+
     private interface Step {
         void run(FileSetSource source) throws SourceException;
     }
@@ -89,17 +119,15 @@ final class ManifestReader implements AutoCloseable {
     /** Runs a step on the set's threads. After one step has failed, the rest are skipped. */
     private void execute(AppLoad load, StoreWork<PinnedSet> work, Step step) {
         LoadSource set = load.plan().source();
-        threads.executeLong(
-                set.provider(), StoreExecutors.owner(set.root() + "/" + set.cluster(), set.app()), onProgress -> {
-                    try {
-                        if (!work.result().isDone()) {
-                            step.run(new FileSetSource(
-                                    work.retrying(stores, onProgress).require(set.provider()), set.location()));
-                        }
-                    } catch (SourceException | RuntimeException | Error e) {
-                        work.result().completeExceptionally(e);
-                    }
-                });
+        threads.executeLong(set.provider(), ownerOf(set), onProgress -> {
+            try {
+                if (!work.result().isDone()) {
+                    step.run(new FileSetSource(work.retrying(expected(set), onProgress), set.location()));
+                }
+            } catch (SourceException | RuntimeException | Error e) {
+                work.result().completeExceptionally(e);
+            }
+        });
     }
 
     private static BulkLoadInfo readInfo(FileSetSource source, AppLoad load) throws SourceException {

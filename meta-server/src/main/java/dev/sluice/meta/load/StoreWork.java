@@ -1,5 +1,6 @@
 package dev.sluice.meta.load;
 
+import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.store.BlockStoreException;
 import dev.sluice.bulkload.store.BlockStores;
 import dev.sluice.bulkload.store.RetryingStore;
@@ -33,7 +34,15 @@ public final class StoreWork<T> {
 
     /** Returns the stores for this work: they retry, and each answer counts as progress. */
     public BlockStores retrying(BlockStores stores, Runnable onProgress) {
-        return RetryingStore.ofAll(stores, stop, new RetryingStore.Listener() {
+        return RetryingStore.ofAll(stores, stop, listener(onProgress));
+    }
+
+    BlockStore retrying(BlockStore store, Runnable onProgress) {
+        return new RetryingStore(store, stop, listener(onProgress));
+    }
+
+    private RetryingStore.Listener listener(Runnable onProgress) {
+        return new RetryingStore.Listener() {
             @Override
             public void onProgress() {
                 progressMs = timer.nowMs();
@@ -45,7 +54,7 @@ public final class StoreWork<T> {
             public void onRetry(BlockStoreException failure) {
                 lastError = " (last error: " + failure.getMessage() + ")";
             }
-        });
+        };
     }
 
     /** A suffix for messages; empty unless a request is being retried. */

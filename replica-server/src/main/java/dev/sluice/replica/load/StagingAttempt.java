@@ -10,6 +10,7 @@ import dev.sluice.bulkload.load.LoadError;
 import dev.sluice.bulkload.load.LoadOrder;
 import dev.sluice.bulkload.load.member.StagingRules;
 import dev.sluice.bulkload.store.BlockStore;
+import dev.sluice.bulkload.store.ExpectedFiles;
 import dev.sluice.bulkload.store.GuardedStore;
 import dev.sluice.bulkload.store.PartitionSource;
 import dev.sluice.bulkload.store.RetryingStore;
@@ -168,8 +169,9 @@ final class StagingAttempt {
             calls.requireCapacity();
             retriedError = calls::findRetriedError;
             BlockStore store = calls.call(() -> node.stores().require(order.provider()));
-            PartitionSource source =
-                    new PartitionSource(GuardedStore.confinedTo(store, order.allowedSets()), order.partitionPath());
+            PartitionSource source = new PartitionSource(
+                    ExpectedFiles.onReplicaServer(GuardedStore.confinedTo(store, order.allowedSets())),
+                    order.partitionPath());
             Manifest manifest = readManifest(source, calls);
             listener.onManifest(totals(manifest));
             fetch(source, manifest, prefetched, slot);

@@ -9,6 +9,8 @@ import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.store.BlockStoreException;
 import dev.sluice.bulkload.store.FileSetSource;
+import dev.sluice.bulkload.store.LocalPaths;
+import dev.sluice.bulkload.store.MountPoints;
 import dev.sluice.bulkload.store.Patience;
 import dev.sluice.bulkload.store.RetryingStore;
 import dev.sluice.bulkload.work.ParallelFiles;
@@ -37,6 +39,7 @@ public final class UploadedSet {
     private final FileSetSource source;
 
     private final MetadataFileWriter files;
+    private final Patience patience;
 
     /** Creates a handle for the set at the location, which need not exist yet. */
     public UploadedSet(BlockStore store, FileSetLocation location, Patience patience) {
@@ -49,6 +52,7 @@ public final class UploadedSet {
      */
     public UploadedSet(BlockStore store, FileSetLocation location, Patience patience, String clusterId) {
         this.clusterId = clusterId;
+        this.patience = patience;
         this.location = location;
         this.source = new FileSetSource(new RetryingStore(store, patience), location);
 
@@ -73,12 +77,15 @@ public final class UploadedSet {
         files.put(markerPath(), new byte[0]);
     }
 
-    /** Fails unless this machine sees the directory in which the marker was written. */
+    /** Fails unless this machine sees the directory in which the marker was written. Waits for a late mount. */
     public void requireShared() throws IOException {
-        if (!isStarted()) {
-            throw notShared(
-                    "this server does not see the file " + MARKER_NAME + " that the meta leader writes there", null);
-        }
+        patience.run(() -> {
+            if (!isStarted()) {
+                throw notShared(
+                        "this server does not see the file " + MARKER_NAME + " that the meta leader writes there",
+                        null);
+            }
+        });
     }
 
     /** The order of the checks matters: the marker is deleted after the description is written. */
@@ -87,7 +94,9 @@ public final class UploadedSet {
     }
 
     private IOException notShared(String evidence, @Nullable Throwable cause) {
-        return new IOException(
+        boolean isMount = LocalPaths.of(source.store(), "/").isPresent();
+        return new BlockStoreException(
+                isMount ? BlockStoreException.Kind.TRANSIENT : BlockStoreException.Kind.PERMANENT,
                 source.store().describe(location.root()) + " is not shared by all servers: " + evidence
                         + ". Mount the same directory at this path on every meta server and replica server, or use S3 or HDFS",
                 cause);
@@ -162,6 +171,12 @@ public final class UploadedSet {
 
     /** Completes an incremental checkpoint with the given parent epoch. */
     public List<Manifest> complete(BulkLoadInfo info, List<String> digests, long parentEpoch) throws IOException {
+        if (LocalPaths.of(source.store(), location.root())
+                .flatMap(MountPoints::findEmpty)
+                .isPresent()) {
+            // This server has become the leader before its mount has returned.
+            requireShared();
+        }
         if (!isComplete()) {
             List<Manifest> manifests = readWritten(digests);
             ParallelFiles.forEach(

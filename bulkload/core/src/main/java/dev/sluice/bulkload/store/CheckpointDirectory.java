@@ -184,7 +184,14 @@ public record CheckpointDirectory(BlockStore store, String path) {
         }
         String wanted = (epoch == 0 ? "no checkpoint" : "no checkpoint " + epoch)
                 + (app.isEmpty() ? "" : " of app '" + app + "'");
-        return refusal(ErrorCode.ERR_OBJECT_NOT_FOUND, wanted + "; " + describe(available));
+        return refusal(
+                ErrorCode.ERR_OBJECT_NOT_FOUND,
+                wanted + "; " + describe(available)
+                        + LocalPaths.of(store, path)
+                                .flatMap(MountPoints::findEmpty)
+                                .map(empty ->
+                                        " (" + empty + " is empty on this machine: check that the store is mounted)")
+                                .orElse(""));
     }
 
     private static String describe(List<Entry> all) {

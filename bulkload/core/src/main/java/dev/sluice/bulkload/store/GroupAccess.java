@@ -2,8 +2,11 @@ package dev.sluice.bulkload.store;
 
 import dev.sluice.common.Internal;
 import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import org.slf4j.Logger;
@@ -32,7 +35,15 @@ public final class GroupAccess {
             if (Files.notExists(parent)) {
                 createDirectories(parent);
             }
-            grant(Files.createDirectories(directory));
+            try {
+                grant(Files.createDirectories(directory));
+            } catch (FileAlreadyExistsException e) {
+                // The JDK also reports this for a directory that it has failed to inspect.
+                if (!Files.readAttributes(directory, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
+                        .isDirectory()) {
+                    throw e;
+                }
+            }
         }
         return directory;
     }

@@ -123,6 +123,11 @@ public final class GuardedStore implements BlockStore {
     }
 
     @Override
+    public long modifiedAtMs(String path) throws BlockStoreException {
+        return store.modifiedAtMs(checked(path, Use.READ));
+    }
+
+    @Override
     public InputStream open(String path, long offset, long length) throws BlockStoreException {
         return store.open(checked(path, Use.READ), offset, length);
     }

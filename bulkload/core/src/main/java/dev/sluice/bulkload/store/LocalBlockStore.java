@@ -6,6 +6,7 @@ import dev.sluice.bulkload.store.BlockStoreException.Kind;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -24,6 +25,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Predicate;
@@ -59,6 +61,17 @@ public final class LocalBlockStore implements BlockStore {
         try {
             requireFile(file, path);
             return Files.size(file);
+        } catch (IOException e) {
+            throw failure(path, e);
+        }
+    }
+
+    @Override
+    public long modifiedAtMs(String path) throws BlockStoreException {
+        Path file = resolve(path);
+        try {
+            requireFile(file, path);
+            return Files.getLastModifiedTime(file).toMillis();
         } catch (IOException e) {
             throw failure(path, e);
         }
@@ -101,6 +114,8 @@ public final class LocalBlockStore implements BlockStore {
             return List.of();
         } catch (IOException e) {
             throw failure(directory, e);
+        } catch (UncheckedIOException e) {
+            throw failure(directory, Objects.requireNonNull(e.getCause()));
         }
     }
 
@@ -253,6 +268,8 @@ public final class LocalBlockStore implements BlockStore {
             return listed.toList();
         } catch (NoSuchFileException e) {
             return List.of(); // another server has deleted the directory
+        } catch (UncheckedIOException e) {
+            throw Objects.requireNonNull(e.getCause());
         }
     }
 
@@ -310,6 +327,9 @@ public final class LocalBlockStore implements BlockStore {
                 throw new BlockStoreException(Kind.PERMANENT, "path '" + path + "': broken symbolic link");
             }
             existing = existing.getParent();
+        }
+        if (root.equals(existing)) {
+            MountPoints.requireMounted(root);
         }
         if (existing == null || !Files.exists(root)) {
             return;
@@ -400,14 +420,7 @@ public final class LocalBlockStore implements BlockStore {
         if (reason.toLowerCase(Locale.ROOT).contains("not a directory")) {
             return new BlockStoreException(Kind.NOT_FOUND, path + ": no such file", e);
         }
-        // A mount may recover, but an overlong name or a full disk is permanent.
-        String lower = reason.toLowerCase(Locale.ROOT);
-        boolean isPermanent = e instanceof FileAlreadyExistsException
-                || lower.contains("name too long")
-                || lower.contains("is a directory")
-                || lower.contains("levels of symbolic links")
-                || lower.contains("operation not permitted")
-                || lower.contains("no space left");
+        boolean isPermanent = e instanceof FileAlreadyExistsException || FileFaults.isPermanent(reason);
         Kind kind = isPermanent ? Kind.PERMANENT : Kind.TRANSIENT;
         return new BlockStoreException(kind, path + ": " + reason, e);
     }

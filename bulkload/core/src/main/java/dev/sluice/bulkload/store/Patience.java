@@ -94,8 +94,11 @@ public final class Patience {
                 onSuccess.run();
                 return answer;
             } catch (BlockStoreException e) {
-                if (e.kind() != BlockStoreException.Kind.TRANSIENT || isSpent || e.hasOutlastedRetries()) {
+                if (e.kind() != BlockStoreException.Kind.TRANSIENT || e.hasOutlastedRetries()) {
                     throw e;
+                }
+                if (isSpent) {
+                    throw e.afterRetries();
                 }
                 waitOrThrow(retries, e);
             }

@@ -75,12 +75,14 @@ public record StorePlace(BlockStore store, String path) implements AutoCloseable
         return uri;
     }
 
-    private static StorePlace directory(Path directory, List<String> args) {
-        if (!args.isEmpty()) {
+    private static StorePlace directory(Path directory, List<String> args) throws BlockStoreException {
+        if (!args.stream().allMatch(StorePolicy::isRetryArgument)) {
             throw new IllegalArgumentException(directory + ": a directory takes no arguments, given: " + args);
         }
         return new StorePlace(
-                LocalBlockStore.ofAbsolutePaths(),
+                PatientStore.open(
+                        new LocalBlockStore.Type(),
+                        new BlockService(directory.toString(), LocalBlockStore.Type.NAME, args)),
                 directory.toAbsolutePath().normalize().toString());
     }
 

@@ -25,6 +25,11 @@ public final class StorePolicy {
 
     private StorePolicy() {}
 
+    /** Whether a store argument is {@code retry_seconds}, which every type of store takes. */
+    public static boolean isRetryArgument(String argument) {
+        return argument.startsWith(PatientStore.ARGUMENT + "=");
+    }
+
     /** How long a load, a checkpoint or a verification may make no progress, given the store's {@code retry_seconds}. */
     public static long hungMs(OptionalLong retryMs) {
         return HUNG_MS + retryMs.orElse(0);

@@ -148,7 +148,7 @@ public final class FileSetUploader {
                 store.takeUnsynced(localFile, path);
             }
         } catch (BlockStoreException e) {
-            throw Files.exists(localFile)
+            throw !Files.notExists(localFile)
                     ? e
                     : new BlockStoreException(Kind.PERMANENT, String.valueOf(e.getMessage()), e);
         }

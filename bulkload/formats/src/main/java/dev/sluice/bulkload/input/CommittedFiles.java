@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import dev.sluice.bulkload.input.remote.StoreFileSystem;
+import dev.sluice.bulkload.store.FileFaults;
 import dev.sluice.common.text.ControlCharacters;
 import java.io.EOFException;
 import java.io.IOException;
@@ -91,7 +92,7 @@ final class CommittedFiles {
         if (!JOB_FILE.matcher(name(file)).matches()
                 || StoreFileSystem.isRemote(file)
                 || parent == null
-                || !Files.isReadable(parent)) {
+                || !FileFaults.isReadable(parent)) {
             return;
         }
         Transactions transactions = ofParents.get(parent);
@@ -158,7 +159,7 @@ final class CommittedFiles {
     private static void requireFinished(Path entry) throws IOException {
         String name = name(entry);
         boolean hasAttempt = name.equals("_temporary")
-                && Files.isDirectory(entry)
+                && FileFaults.isDirectory(entry)
                 && list(entry).stream().anyMatch(attempt -> name(attempt).matches("[0-9]+|_attempt.*"));
         if (hasAttempt || UNFINISHED.matcher(name).matches()) {
             throw unfinished(entry);
@@ -174,21 +175,21 @@ final class CommittedFiles {
     private static boolean isHidden(Path entry) {
         String name = name(entry);
         return name.startsWith(".")
-                || (name.startsWith("_") && !(StoreFileSystem.isPartitionName(name) && Files.isDirectory(entry)));
+                || (name.startsWith("_") && !(StoreFileSystem.isPartitionName(name) && FileFaults.isDirectory(entry)));
     }
 
     private void skipHidden(Path entry) throws IOException {
-        if (METADATA.matcher(name(entry)).matches() || !Files.exists(entry)) {
+        if (METADATA.matcher(name(entry)).matches() || !FileFaults.exists(entry)) {
             return;
         }
         // A hidden directory may be a huge snapshot.
-        if (Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)
-                && Files.isReadable(entry)
+        if (FileFaults.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)
+                && FileFaults.isReadable(entry)
                 && skipped.size() < SKIPPED_SHOWN_MAX) {
             for (Path child : list(entry)) {
                 skipHidden(child);
             }
-        } else if (Files.isDirectory(entry) || Files.size(entry) > 0) {
+        } else if (FileFaults.isDirectory(entry) || Files.size(entry) > 0) {
             skipped.add(entry);
         }
     }
@@ -197,7 +198,7 @@ final class CommittedFiles {
         return streamed.entrySet().stream()
                 .anyMatch(log -> entry.startsWith(log.getKey())
                         && !log.getValue().contains(name(entry))
-                        && !Files.isDirectory(entry));
+                        && !FileFaults.isDirectory(entry));
     }
 
     private static Set<String> readStreamingLog(Path log) throws IOException {

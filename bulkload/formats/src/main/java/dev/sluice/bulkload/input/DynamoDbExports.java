@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import dev.sluice.bulkload.input.column.ColumnName;
 import dev.sluice.bulkload.input.text.InputCompression;
+import dev.sluice.bulkload.store.FileFaults;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -61,8 +62,8 @@ final class DynamoDbExports {
         for (String key : values(directory.resolve(FILES), "dataFileS3Key")) {
             String name = key.substring(key.lastIndexOf('/') + 1);
             if (name.contains("\0")
-                    || !(Files.exists(data.resolve(name))
-                            || Files.exists(data.resolve(InputCompression.withoutExtension(name))))) {
+                    || !(FileFaults.exists(data.resolve(name))
+                            || FileFaults.exists(data.resolve(InputCompression.withoutExtension(name))))) {
                 throw new IOException(directory + ": is an incomplete DynamoDB export: " + FILES + " lists data/"
                         + ColumnName.formatForMessage(name) + ", which is missing; download the export again");
             }

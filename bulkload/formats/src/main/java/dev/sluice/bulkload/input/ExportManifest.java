@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.sluice.bulkload.store.FileFaults;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -39,7 +40,7 @@ record ExportManifest(Path file) {
 
     /** Looks at the content, because a file of rows may have such a name too. */
     static boolean isManifest(Path file) throws IOException {
-        if (!hasName(file) || !Files.isRegularFile(file)) {
+        if (!hasName(file) || !FileFaults.isRegularFile(file)) {
             return false;
         }
         try (InputStream in = Files.newInputStream(file)) {

@@ -20,6 +20,7 @@ import dev.sluice.bulkload.input.lake.SnapshotFiles;
 import dev.sluice.bulkload.input.remote.StoreFileSystem;
 import dev.sluice.bulkload.input.text.InputBytes;
 import dev.sluice.bulkload.input.text.InputCompression;
+import dev.sluice.bulkload.store.FileFaults;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.common.view.CountFormat;
 import java.io.IOException;
@@ -128,11 +129,11 @@ final class InputFiles implements BlockSource {
         this.keys = findings.keys();
         this.committed = new CommittedFiles();
         this.mayBeEmpty = mayBeEmpty;
-        this.output = output.filter(Files::exists);
+        this.output = output.filter(FileFaults::exists);
         willInspect(files);
         List<Path> pieces = new ArrayList<>();
         for (Path file : files) {
-            if (Files.isDirectory(file)) {
+            if (FileFaults.isDirectory(file)) {
                 CommittedFiles.requireNoJobDirectory(file);
                 addAll(pieces);
                 inputs.addAll(inDirectory(file));
@@ -159,7 +160,7 @@ final class InputFiles implements BlockSource {
         }
         addAll(pieces);
         exports.requireComplete(files(), findings);
-        if (inputs.isEmpty() && !files.isEmpty() && !(mayBeEmpty && Files.isDirectory(files.get(0)))) {
+        if (inputs.isEmpty() && !files.isEmpty() && !(mayBeEmpty && FileFaults.isDirectory(files.get(0)))) {
             throw new IOException(
                     files.get(0) + ": describes an export, and holds no records: pass the directory of the export");
         }
@@ -449,7 +450,9 @@ final class InputFiles implements BlockSource {
      */
     private void requireCompressionHeader(Path file, long size) throws IOException {
         Matcher name = COMPRESSED_NAME.matcher(file.toString());
-        if (!name.find() || !Files.isRegularFile(file) || !InputCompression.endsWithinMagic(Files.readAllBytes(file))) {
+        if (!name.find()
+                || !FileFaults.isRegularFile(file)
+                || !InputCompression.endsWithinMagic(Files.readAllBytes(file))) {
             return;
         }
         String problem = file + ": has " + CountFormat.of(size, "byte") + ", not even the header of a compressed file";
@@ -520,7 +523,7 @@ final class InputFiles implements BlockSource {
     }
 
     private static void requireReadable(Path file) throws IOException {
-        if (!file.equals(RowReaders.STANDARD_INPUT) && !Files.isReadable(file)) {
+        if (!file.equals(RowReaders.STANDARD_INPUT) && !FileFaults.isReadable(file)) {
             if (Files.isSymbolicLink(file)) {
                 DirectoryListing.realPath(file);
             }
@@ -541,7 +544,7 @@ final class InputFiles implements BlockSource {
     private static void willInspect(List<Path> files) throws IOException {
         StoreFileSystem.willInspect(files.stream()
                 .filter(file -> StoreFileSystem.isRemote(file)
-                        && Files.isRegularFile(file)
+                        && FileFaults.isRegularFile(file)
                         && !RowReaders.hasFormatInName(file))
                 .toList());
     }

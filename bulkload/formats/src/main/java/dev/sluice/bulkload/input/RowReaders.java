@@ -13,6 +13,7 @@ import dev.sluice.bulkload.input.delimited.DelimitedRows;
 import dev.sluice.bulkload.input.json.JsonRows;
 import dev.sluice.bulkload.input.text.InputBytes;
 import dev.sluice.bulkload.input.text.InputCompression;
+import dev.sluice.bulkload.store.FileFaults;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -147,7 +148,7 @@ public final class RowReaders {
 
     /** Whether a file is Parquet by its extension or, if that indicates no format, by its first and last bytes. Hive writes no extension. */
     public static boolean isParquet(Path file) throws IOException {
-        if (file.equals(STANDARD_INPUT) || !Files.isRegularFile(file) || !Files.isReadable(file)) {
+        if (file.equals(STANDARD_INPUT) || !FileFaults.isRegularFile(file) || !FileFaults.isReadable(file)) {
             return false;
         }
         if (hasFormatInName(file)) {

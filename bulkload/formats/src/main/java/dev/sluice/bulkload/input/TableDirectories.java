@@ -2,6 +2,7 @@ package dev.sluice.bulkload.input;
 
 import dev.sluice.bulkload.input.lake.LakeTables;
 import dev.sluice.bulkload.input.remote.StoreFileSystem;
+import dev.sluice.bulkload.store.FileFaults;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -33,7 +34,7 @@ final class TableDirectories {
 
     /** Throws if a directory or a Parquet file is part of a table above it. Other files there are not table data. */
     void requireOutsideTables(Path path, Path real) throws IOException {
-        if (!Files.isDirectory(real) && !RowReaders.isParquet(real)) {
+        if (!FileFaults.isDirectory(real) && !RowReaders.isParquet(real)) {
             return;
         }
         for (Path above = real.getParent(); above != null && !checked.contains(above); above = above.getParent()) {
@@ -62,10 +63,10 @@ final class TableDirectories {
     }
 
     private static @Nullable Table tableAt(Path directory) throws IOException {
-        if (Files.isDirectory(directory.resolve("_delta_log"))) {
+        if (FileFaults.isDirectory(directory.resolve("_delta_log"))) {
             return new Table("a Delta Lake", "give the table's directory as the only input" + PARTS);
         }
-        if (Files.isDirectory(directory.resolve(".hoodie"))) {
+        if (FileFaults.isDirectory(directory.resolve(".hoodie"))) {
             return new Table("an Apache Hudi", Table.withSpark("hudi"));
         }
         if (has(directory.resolve("metadata"), "{v[0-9]*,[0-9]*-*}.metadata.json{,.gz}")) {
@@ -82,7 +83,7 @@ final class TableDirectories {
     }
 
     private static boolean has(Path directory, String glob) throws IOException {
-        if (!Files.isDirectory(directory) || !Files.isReadable(directory)) {
+        if (!FileFaults.isDirectory(directory) || !FileFaults.isReadable(directory)) {
             return false;
         }
         try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory, glob)) {

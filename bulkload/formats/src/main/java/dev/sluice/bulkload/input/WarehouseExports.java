@@ -2,6 +2,7 @@ package dev.sluice.bulkload.input;
 
 import dev.sluice.bulkload.input.column.InputFindings;
 import dev.sluice.bulkload.input.remote.StoreFileSystem;
+import dev.sluice.bulkload.store.FileFaults;
 import dev.sluice.common.text.ControlCharacters;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -40,9 +41,9 @@ final class WarehouseExports {
             return ExportManifest.isManifest(file);
         }
         String query = name.substring(0, name.length() - METADATA.length());
-        return Files.isRegularFile(file)
+        return FileFaults.isRegularFile(file)
                 && (query.matches(".*\\.(csv|txt)|" + ExportManifest.QUERY_ID)
-                        || Files.exists(file.resolveSibling(query + ExportManifest.ATHENA_SUFFIX)));
+                        || FileFaults.exists(file.resolveSibling(query + ExportManifest.ATHENA_SUFFIX)));
     }
 
     /** Returns true, and remembers the file, if it holds no rows. */
@@ -64,7 +65,7 @@ final class WarehouseExports {
         if (!StoreFileSystem.isRemote(file)
                 && isRedshiftPart(file)
                 && directory != null
-                && Files.isReadable(directory)) {
+                && FileFaults.isReadable(directory)) {
             onWildcard(directory);
         }
     }
@@ -244,7 +245,7 @@ final class WarehouseExports {
     private Set<String> list(Path directory) throws IOException {
         Set<String> names = listings.get(directory);
         if (names == null) {
-            try (Stream<Path> entries = Files.isDirectory(directory) ? Files.list(directory) : Stream.empty()) {
+            try (Stream<Path> entries = FileFaults.isDirectory(directory) ? Files.list(directory) : Stream.empty()) {
                 names = entries.map(entry -> entry.getFileName().toString())
                         .collect(Collectors.toCollection(TreeSet::new));
             }

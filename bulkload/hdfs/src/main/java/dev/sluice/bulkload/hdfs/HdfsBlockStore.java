@@ -35,6 +35,7 @@ import org.apache.hadoop.fs.Path;
 import org.apache.hadoop.fs.PathIsNotEmptyDirectoryException;
 import org.apache.hadoop.fs.RemoteIterator;
 import org.apache.hadoop.hdfs.DistributedFileSystem;
+import org.apache.hadoop.hdfs.protocol.QuotaExceededException;
 import org.apache.hadoop.ipc.RemoteException;
 import org.apache.hadoop.security.AccessControlException;
 import org.jspecify.annotations.Nullable;
@@ -340,7 +341,7 @@ final class HdfsBlockStore implements BlockStore {
                     e);
         }
         // An unknown host is transient, because a DNS outage cannot be told from a misspelled name.
-        boolean isPermanent = cause instanceof AccessControlException;
+        boolean isPermanent = cause instanceof AccessControlException || cause instanceof QuotaExceededException;
         return new BlockStoreException(
                 isPermanent ? Kind.PERMANENT : Kind.TRANSIENT, path + ": " + reason + hint(cause), e);
     }

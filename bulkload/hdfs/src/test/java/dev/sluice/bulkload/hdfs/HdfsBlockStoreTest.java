@@ -156,6 +156,21 @@ class HdfsBlockStoreTest extends BlockStoreContract {
     }
 
     @Test
+    void anExceededQuotaIsAPermanentFailure() throws Exception {
+        BlockStore opened = store();
+        write(opened, "team/first", "rows");
+        org.apache.hadoop.fs.Path team = new org.apache.hadoop.fs.Path("/store-" + stores + "/team");
+
+        server().cluster().getFileSystem().setQuota(team, 2, 1L << 40);
+        assertThatThrownBy(() -> write(opened, "team/second", "rows"))
+                .satisfies(e -> isOfKind(e, Kind.PERMANENT, "NameSpace quota"));
+
+        server().cluster().getFileSystem().setQuota(team, 100, 10);
+        assertThatThrownBy(() -> write(opened, "team/second", "rows"))
+                .satisfies(e -> isOfKind(e, Kind.PERMANENT, "DiskSpace quota"));
+    }
+
+    @Test
     void aStoreThatIsOpenedDuringADnsOutageWorksAfterIt() throws Exception {
         // A malformed address fails like an unknown name, without a DNS query.
         NetUtils.addStaticResolution("no-such-host.invalid", "[:::]");

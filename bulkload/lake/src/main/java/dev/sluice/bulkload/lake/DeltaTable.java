@@ -6,6 +6,7 @@ import dev.sluice.bulkload.input.lake.LakeFormats;
 import dev.sluice.bulkload.input.lake.LakeRequest;
 import dev.sluice.bulkload.input.lake.LakeSnapshot;
 import dev.sluice.bulkload.input.lake.TableSchema;
+import dev.sluice.bulkload.store.FileFaults;
 import io.delta.kernel.Snapshot;
 import io.delta.kernel.SnapshotBuilder;
 import io.delta.kernel.TableManager;
@@ -89,7 +90,7 @@ final class DeltaTable {
                             + lost + ": copy the whole log, or choose a version with --snapshot");
         }
         requireSupported(snapshot);
-        if (request.snapshot().isEmpty() && Files.isDirectory(files.table().resolve("metadata"))) {
+        if (request.snapshot().isEmpty() && FileFaults.isDirectory(files.table().resolve("metadata"))) {
             new MigrationCheck(files).requireCurrentDeltaLog(commits.timeMs(snapshot.getVersion()));
         }
         TableSchema schema = DeltaSchema.of(snapshot);

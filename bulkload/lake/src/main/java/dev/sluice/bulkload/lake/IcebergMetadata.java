@@ -3,6 +3,7 @@ package dev.sluice.bulkload.lake;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.sluice.bulkload.input.lake.LakeTables;
+import dev.sluice.bulkload.store.FileFaults;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -22,7 +23,7 @@ final class IcebergMetadata {
     private IcebergMetadata() {}
 
     static TableMetadata at(Path input, TableFiles files) throws IOException {
-        MigrationCheck check = Files.isDirectory(input) ? new MigrationCheck(files) : null;
+        MigrationCheck check = FileFaults.isDirectory(input) ? new MigrationCheck(files) : null;
         Path file = check != null ? hinted(input.resolve(LakeTables.VERSION_HINT)) : input.toRealPath();
         TableMetadata metadata = read(file, files);
         if (check != null) {

@@ -28,6 +28,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
+import org.apache.hadoop.fs.ClusterStorageCapacityExceededException;
 import org.apache.hadoop.fs.FSDataInputStream;
 import org.apache.hadoop.fs.FileAlreadyExistsException;
 import org.apache.hadoop.fs.FileStatus;
@@ -220,6 +221,7 @@ final class HadoopStore implements BlockStore {
                 || e instanceof AccessDeniedException
                 || PERMANENT_IN_S3A.contains(e.getClass().getSimpleName())
                 || e instanceof FileAlreadyExistsException
+                || e instanceof ClusterStorageCapacityExceededException
                 || (e instanceof InterruptedIOException && !(e instanceof SocketTimeoutException));
         // HDFS reports a path below a file as an access violation with this message.
         boolean isMissing = e instanceof FileNotFoundException

@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.sluice.bulkload.input.remote.StoreFileSystem;
 import dev.sluice.bulkload.input.text.InputBytes;
+import dev.sluice.bulkload.store.FileFaults;
 import dev.sluice.common.text.Launcher;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.ServiceLoader;
@@ -30,14 +30,14 @@ public final class LakeTables {
         if (StoreFileSystem.wildcard(input).isPresent()) {
             return Optional.empty();
         }
-        if (!Files.isDirectory(input)) {
+        if (!FileFaults.isDirectory(input)) {
             return isIcebergMetadata(input) ? Optional.of(plugin(input).iceberg(input, request)) : Optional.empty();
         }
         StoreFileSystem.willLookUp(input.resolve("metadata"));
-        if (Files.isDirectory(input.resolve(DELTA_LOG))) {
+        if (FileFaults.isDirectory(input.resolve(DELTA_LOG))) {
             return Optional.of(plugin(input).delta(input, request));
         }
-        return Files.isDirectory(input.resolve("metadata")) && Files.exists(input.resolve(VERSION_HINT))
+        return FileFaults.isDirectory(input.resolve("metadata")) && FileFaults.exists(input.resolve(VERSION_HINT))
                 ? Optional.of(plugin(input).iceberg(input, request))
                 : Optional.empty();
     }
@@ -54,7 +54,7 @@ public final class LakeTables {
     /** A file of JSON rows may have such a name too. */
     public static boolean isIcebergMetadata(Path file) throws IOException {
         String name = String.valueOf(file.getFileName());
-        if (!METADATA_FILE.matcher(name).matches() || !Files.isRegularFile(file)) {
+        if (!METADATA_FILE.matcher(name).matches() || !FileFaults.isRegularFile(file)) {
             return false;
         }
         try (InputBytes text = InputBytes.open(file, Optional.empty())) {

@@ -9,6 +9,7 @@ import dev.sluice.bulkload.build.ValueFile;
 import dev.sluice.bulkload.input.column.InputFindings;
 import dev.sluice.bulkload.input.remote.StoreFileSystem;
 import dev.sluice.bulkload.store.BlockStoreException;
+import dev.sluice.bulkload.store.FileFaults;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
@@ -550,7 +551,7 @@ public final class InputBytes implements AutoCloseable {
     }
 
     private static IOException damaged(String name, IOException e) {
-        if (e instanceof BlockStoreException) {
+        if (e instanceof BlockStoreException || FileFaults.isTransient(e)) {
             return new IOException(name + ": cannot be read: " + e.getMessage(), e);
         }
         return new IOException(
