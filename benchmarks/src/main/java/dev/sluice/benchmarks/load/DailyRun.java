@@ -118,7 +118,8 @@ final class DailyRun {
     private double pauseMs(DailyApp app, PauseMode mode, boolean hasNewerWrites) throws IOException, StoppedException {
         DailyApp.AsOf asOf = app.now();
         if (mode == PauseMode.ROLLBACK) {
-            app.load(asOf);
+            // With the same as-of time, the second load would take this generation's place.
+            app.load(new DailyApp.AsOf(asOf.time().minusMillis(1), asOf.version()));
             long generation = app.currentGeneration();
             app.load(asOf);
             app.write(hasNewerWrites ? plan.newerWrites : 0);
