@@ -16,11 +16,14 @@ import org.apache.spark.broadcast.Broadcast;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SaveMode;
+import org.apache.spark.sql.execution.SQLExecution;
 import org.apache.spark.sql.functions;
 import org.apache.spark.util.CollectionAccumulator;
 import org.apache.spark.util.SerializableConfiguration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import scala.Function0;
+import scala.Option;
 
 /**
  * The Spark job that writes a set. Shuffles and sorts the rows by partition, writes each partition in one task, and publishes the set once
@@ -38,7 +41,8 @@ final class FileSetWriteJob {
         Optional<PrivateKey> signingKey = options.readSigningKey();
         try (FileSetCommit commit =
                 new FileSetCommit(set, jobPrefix, options, signingKey, mode != SaveMode.Overwrite, nowWallMs)) {
-            Map<Integer, WrittenPartition> written = write(set, conf, options, jobPrefix, nowWallMs, columns);
+            Map<Integer, WrittenPartition> written =
+                    asActionOf(columns.selected(), () -> write(set, conf, options, jobPrefix, nowWallMs, columns));
             commit.publish(written);
             LOG.info(
                     "{}: wrote {} rows, {} files, {} bytes; skipped {} records with duplicate keys{}",
@@ -60,6 +64,11 @@ final class FileSetWriteJob {
                             .map(keys -> ", such as " + keys)
                             .orElse(""));
         }
+    }
+
+    /** Spark gives a query's metrics to observations and listeners only when a named SQL execution of that query ends. */
+    static <T> T asActionOf(Dataset<Row> query, Function0<T> work) {
+        return SQLExecution.withNewExecutionId(query.queryExecution(), Option.apply("sluice"), work);
     }
 
     private static Map<Integer, WrittenPartition> write(

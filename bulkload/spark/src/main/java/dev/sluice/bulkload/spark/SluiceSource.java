@@ -75,6 +75,8 @@ public final class SluiceSource implements DataSourceRegister, RelationProvider,
                 FileSetWriteJob.run(set, conf, write, mode, columns);
                 relation.refreshCachedQueries();
             } else if (mode == SaveMode.Ignore) {
+                // An Observation then reports no rows, instead of waiting forever.
+                FileSetWriteJob.asActionOf(data, () -> relation);
                 LOG.info("{}: the set exists and is left unchanged", set.location());
             } else if (mode == SaveMode.Append) {
                 throw cannotAppend();

@@ -6,15 +6,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.file.Path;
 import java.util.SortedSet;
+import java.util.function.Consumer;
 import org.apache.spark.sql.DataFrameWriter;
 import org.apache.spark.sql.Dataset;
 import org.apache.spark.sql.Encoders;
+import org.apache.spark.sql.Observation;
 import org.apache.spark.sql.Row;
 import org.apache.spark.sql.SparkSession;
+import org.apache.spark.sql.functions;
 import org.apache.spark.storage.StorageLevel;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how the source fits into Spark: Hadoop settings, the query cache, tables and durability. */
@@ -125,6 +129,34 @@ class SparkIntegrationTest {
                 .containsExactly(true, true, true);
         writer("b").mode("overwrite").save(MOUNTED);
         assertThat(MountedFileSystem.SYNCED).hasSize(3 + 5).containsOnly(true);
+    }
+
+    @Test
+    @Timeout(180)
+    void anObservationCountsTheWrittenRecords() {
+        Dataset<Row> rows = spark.range(100).selectExpr("string(id % 40) AS hash_key", "'v' AS value");
+        Consumer<DataFrameWriter<Row>> save = writer -> writer.mode("overwrite").save();
+
+        assertThat(observedCount(rows, save)).isEqualTo(100L);
+        assertThat(observedCount(rows.distinct(), save)).isEqualTo(40L);
+        assertThat(observedCount(rows.where("hash_key = 'none'"), save)).isEqualTo(0L);
+        assertThat(observedCount(rows, writer -> writer.mode("ignore").save())).isEqualTo(0L);
+        assertThat(observedCount(rows, writer -> writer.mode("overwrite").saveAsTable("sets")))
+                .isEqualTo(100L);
+    }
+
+    private Object observedCount(Dataset<Row> rows, Consumer<DataFrameWriter<Row>> action) {
+        Observation observation = new Observation();
+        action.accept(rows.observe(observation, functions.expr("count(*) AS records"))
+                .write()
+                .format("sluice")
+                .option("partitions", 2)
+                .option("path", local(one)));
+        try {
+            return observation.get().apply("records");
+        } catch (InterruptedException e) {
+            throw new AssertionError("the observation got no result", e);
+        }
     }
 
     private DataFrameWriter<Row> writer(String value) {
