@@ -136,6 +136,11 @@ public final class StoredData {
                 data.expireEntities();
                 data.loadSchemalessTable();
             }
+            if (format >= 12) {
+                data.inheritExpiryAcrossLoad();
+                data.renewFields();
+                data.loadFinishedSet();
+            }
             data.write();
             if (format >= 3) {
                 data.closeJournalSegment();
@@ -805,6 +810,36 @@ public final class StoredData {
                 "--hash-key=id", "--fields=*", "--mode=replace", "--root=" + directory.resolve("sets/schemaless")));
     }
 
+    /** Tuesday's export supersedes the {@code EXPIRE}, so the written field expires only after a rollback. */
+    private void inheritExpiryAcrossLoad() throws Exception {
+        create("inherited", LONG_HISTORY);
+        loadExport("inherited", "monday");
+        redis("inherited", "EXPIRE", "load10", YEAR_SECONDS);
+        loadExport("inherited", "tuesday");
+        redis("inherited", "HSET", "load10", "added", "written");
+        expect("inherited", "load10", "added", "written");
+    }
+
+    private void renewFields() throws Exception {
+        create("renewing", Map.of("default_ttl", YEAR_SECONDS, "default_ttl_mode", "renew_fields"));
+        redis("renewing", "HINCRBY", "ada", "visits", "1");
+        expect("renewing", "ada", "visits", "1");
+    }
+
+    /** The second build has the same rows, and is not loaded. */
+    private void loadFinishedSet() throws Exception {
+        create("finished", LONG_HISTORY);
+        build("finished", "first_build", List.of("id,city", "1,Oslo", "2,Rome"), "--hash-key=id", "--fields=*");
+        build("finished", "second_build", List.of("id,city", "2,Rome", "1,Oslo"), "--hash-key=id", "--fields=*");
+        Instant time = timeBetweenWrites();
+        times.add("finished\tfirst_build\t" + time);
+        sluice(0, List.of(
+                "load", directory.resolve("sets/first_build/here/finished").toString(), "--meta=" + metaList(), "--app=finished",
+                "--mode=replace", "--if-newer", "--as-of=" + time));
+        expect("finished", "1", "city", "Oslo");
+        expect("finished", "2", "city", "Rome");
+    }
+
     private void moveDrainingServer(OneboxLayout layout) throws Exception {
         processes.killReplicaServer(REPLICAS.size());
         List<HostPort> moved = new ArrayList<>(REPLICAS);
@@ -956,8 +991,9 @@ public final class StoredData {
         }
     }
 
-    private Table create(String app, Map<String, String> envs) {
-        client.admin().createApp(app, PARTITIONS, REPLICAS.size(), envs, false);
+    private Table create(String app, Map<String, String> envs) throws Exception {
+        // On a busy machine, a server may have lost its lease for a moment.
+        await("app " + app, () -> client.admin().createApp(app, PARTITIONS, REPLICAS.size(), envs, true) > 0);
         client.admin().awaitHealthy(app, PATIENCE_MS);
         return client.table(app);
     }

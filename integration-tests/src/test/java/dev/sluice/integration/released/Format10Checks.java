@@ -172,7 +172,7 @@ final class Format10Checks {
         assertLoaded(app, expected);
     }
 
-    private Instant timeOf(String app, String set) {
+    Instant timeOf(String app, String set) {
         String prefix = app + "\t" + set + "\t";
         return times.stream()
                 .filter(line -> line.startsWith(prefix))

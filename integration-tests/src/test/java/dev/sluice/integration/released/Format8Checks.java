@@ -185,7 +185,7 @@ final class Format8Checks {
     }
 
     /** Runs {@code sluice load}, and returns its result. */
-    private String load(String... arguments) throws IOException {
+    String load(String... arguments) throws IOException {
         StringWriter out = new StringWriter();
         new CommandLine(new LoadCommand())
                 .setOut(new PrintWriter(out))

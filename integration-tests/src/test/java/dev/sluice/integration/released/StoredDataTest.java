@@ -244,6 +244,9 @@ final class StoredDataTest {
             if (uses.test(11)) {
                 Format11Checks.assertAll(directory, new Format10Checks(directory, client), metaServers);
             }
+            if (uses.test(12)) {
+                Format12Checks.assertAll(directory, client, metaServers);
+            }
         }
     }
 
