@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.rpc.Wire;
+import dev.sluice.integration.process.Doctor;
 import dev.sluice.wire.admin.PartitionConfiguration;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -65,6 +66,8 @@ class LoadAfterIncidentTest extends LoadCommandFixture {
         load(export("a", 10), "-p", "2", "--replicas=1").exits(0);
         restartFirstPartitionEmpty();
         load(export("patch", 1)).exits(0);
+        assertThat(Doctor.run(onebox.layout().metaServers()))
+                .containsPattern("WARNING +app " + app + ": partition \\d+\\.0 elected a primary without proof");
         shell(0, "use " + app + "; clear_app_envs -a");
         assertThat(isMarked()).isTrue();
 

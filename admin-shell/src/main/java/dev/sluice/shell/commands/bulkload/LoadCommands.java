@@ -484,7 +484,9 @@ public final class LoadCommands {
                 description = "Apply the client writes and deletes that the target lacks. Merged rows are dropped.")
         private boolean keepWrites;
 
-        @Option(names = "--force", description = "Roll back even to a generation from before the app got its name.")
+        @Option(
+                names = "--force",
+                description = "Roll back even to the same export, or to before the app got its name.")
         private boolean force;
 
         @Option(
@@ -536,7 +538,7 @@ public final class LoadCommands {
             return code;
         }
 
-        /** A rollback is meant to take an export back. If it cannot, it needs an explicit target, or writes to bring back. */
+        /** A rollback is meant to take an export back. If it cannot, it needs explicit consent, or writes to bring back. */
         private void checkSameExport(AppGenerations kept, long target) {
             List<Long> repeated = GenerationsCommand.queryLoads(
                             session,
@@ -550,7 +552,7 @@ public final class LoadCommands {
                     + ", so a rollback to that generation serves the same export";
             String remedy =
                     "To take the export back, load an earlier export again, or choose an earlier generation if query_generations lists one";
-            if (generation == null && !kept.hasOtherWrites(target)) {
+            if (generation == null && !force && !kept.hasOtherWrites(target)) {
                 throw new ShellFailure(fact + ". " + remedy
                         + ". To roll back anyway, for example to get merged rows back, add --generation " + target);
             }
