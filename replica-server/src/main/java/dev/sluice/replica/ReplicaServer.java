@@ -5,8 +5,6 @@ import dev.sluice.bulkload.store.BlockService;
 import dev.sluice.bulkload.store.BlockStores;
 import dev.sluice.bulkload.work.LoadThreads;
 import dev.sluice.bulkload.work.PoolShutdown;
-import dev.sluice.bulkload.work.ProcessorTurns;
-import dev.sluice.bulkload.work.Turns;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.command.CommandHandler;
 import dev.sluice.common.command.CommandThreads;
@@ -66,6 +64,7 @@ import dev.sluice.replica.node.NodeIdentity;
 import dev.sluice.replica.node.NodeStream;
 import dev.sluice.replica.node.Provenance;
 import dev.sluice.replica.throttle.NodeThrottle;
+import dev.sluice.replica.throttle.SystemProcessors;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Path;
@@ -94,10 +93,6 @@ public final class ReplicaServer implements AutoCloseable {
 
     /** The departure has its own timeout; this one covers a stuck control loop. */
     private static final long LEAVE_MS_MAX = 5_000;
-
-    /** Static, because all servers in this process share the CPUs. */
-    private static final Turns ALL_PROCESSORS_BUT_ONE =
-            new ProcessorTurns(Math.max(1, Runtime.getRuntime().availableProcessors() - 1), new SystemClock());
 
     private final Config config;
     private final FileSystem files;
@@ -197,7 +192,7 @@ public final class ReplicaServer implements AutoCloseable {
         RocksEngineFactory engines =
                 closeOnShutdown(new RocksEngineFactory(engineOptions(threads), faults, openFiles.engineFilesMax()));
         BlockStores stores = closeOnShutdown(blockStores());
-        NodeThrottle throttle = new NodeThrottle(config, clock, ALL_PROCESSORS_BUT_ONE);
+        NodeThrottle throttle = new NodeThrottle(config, clock, new SystemProcessors(io.group()));
         NodeLoads loads = closeOnShutdown(new NodeLoads(new NodeLoads.World(
                 files,
                 disks::reservations,
@@ -247,6 +242,7 @@ public final class ReplicaServer implements AutoCloseable {
                         NodeCheckpoints.uploading(
                                 stores,
                                 throttle.budget(),
+                                throttle.cpu(),
                                 loads.downloader(),
                                 clock,
                                 TransferSizing.ofProcess()

@@ -53,7 +53,6 @@ import dev.sluice.replica.storage.StorageServices;
 import dev.sluice.replica.storage.Throttle;
 import dev.sluice.replica.throttle.NodeThrottle;
 import dev.sluice.replica.upkeep.ExpiryScanBudget;
-import dev.sluice.replica.upkeep.FilterScanBudget;
 import dev.sluice.replica.upkeep.MaintenanceServices;
 import dev.sluice.replica.upkeep.NodeScrubs;
 import java.nio.file.Path;
@@ -182,7 +181,7 @@ public record ReplicaWiring(
                         config.get(ReplicaOptions.SCRUB_BYTES_PER_SECOND_MAX),
                         world.throttle().budget()::tryAcquire),
                 new ExpiryScanBudget(world.loops().size(), config.get(ReplicaOptions.EXPIRED_ROWS_PER_SECOND_MAX)),
-                new FilterScanBudget(world.loops().size()));
+                world.throttle().cpu());
         ReplicaServices services = new ReplicaServices(
                 world.self(),
                 world.identity().incarnation(),
@@ -201,7 +200,7 @@ public record ReplicaWiring(
                 new ClusterValueApplier(config),
                 config.get(ReplicaOptions.RACK),
                 !config.get(LoadSettings.PUBLIC_KEY).isEmpty(),
-                world.throttle().budget()::processorsMax);
+                world.throttle()::processorsMax);
         Replicas replicas = new Replicas(
                 services,
                 world.control(),
@@ -265,7 +264,12 @@ public record ReplicaWiring(
         world.throttle().registerCommands(world.commands());
         ReplicaCommands.register(world.commands(), replicas, world.self(), world.clock());
         world.commands().registerBoolean("replica.deny-client", config, ReplicaOptions.DENY_CLIENTS);
-        world.throttle().start(world.control());
+        world.throttle()
+                .start(
+                        world.control(),
+                        () -> replicas.all().stream()
+                                .mapToLong(replica -> replica.requests().units())
+                                .sum());
         world.loads().reviewCrashes(world.control(), lease::isValid);
         for (DataDirectory disk : world.disks().usable()) {
             Executor maintenance = world.maintenance().apply(disk.path());

@@ -1,7 +1,5 @@
 package dev.sluice.benchmarks.large;
 
-import dev.sluice.benchmarks.measure.Output;
-import dev.sluice.benchmarks.measure.Samples;
 import dev.sluice.benchmarks.serving.Entities;
 import dev.sluice.benchmarks.serving.KvrocksStore;
 import dev.sluice.bulkload.work.StoppedException;
@@ -10,7 +8,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.concurrent.atomic.AtomicLong;
 import org.HdrHistogram.Histogram;
 import redis.clients.jedis.Jedis;
 
@@ -23,8 +20,7 @@ final class KvrocksComparison {
 
     private static final int WARM_UP_BATCHES = 3_000;
     private static final int TIMEOUT_MS = 60_000;
-    private static final int WARM_UP_MS = 8_000;
-    private static final int LOADING_CACHE_MEBIBYTES = 1024;
+    static final int LOADING_CACHE_MEBIBYTES = 1024;
     private static final List<Selection> SELECTIONS = List.of(Selection.TWO, Selection.ALL, Selection.MISSING);
 
     private record Side(Jedis client, Path files) {}
@@ -66,55 +62,7 @@ final class KvrocksComparison {
                     }
                 }
             }
-            Path commands = kvrocks.writeInput();
-            bench.run(List.of("sync"));
-            bench.cache(bench.directory());
-            try (SingleReads gateway = new SingleReads(port, data);
-                    SingleReads peer = new SingleReads(kvrocks.port(), data)) {
-                gateway.warmUp(bench);
-                LoadTimeline ours = readThrough(
-                        "Sluice's gateway", gateway, () -> cluster.load(Workbench.setIn(root), Entities.APP));
-                cluster.cpuWhenIdle();
-                LoadTimeline theirs = readThrough("Kvrocks", peer, () -> kvrocks.pipe(commands));
-                bench.report(
-                        ours.during().p99Ms() / theirs.during().p99Ms(),
-                        "single reads during a load: gateway's p99 ÷ Kvrocks");
-                plot(List.of(ours, theirs));
-            }
         }
-    }
-
-    private LoadTimeline readThrough(String store, SingleReads reads, SingleReads.Work load)
-            throws IOException, StoppedException {
-        AtomicLong start = new AtomicLong();
-        AtomicLong end = new AtomicLong();
-        Samples samples = reads.during(Selection.ONE, data.count(), () -> {
-            bench.stop().sleep(WARM_UP_MS + LoadTimeline.MARGIN_MS);
-            start.set(System.nanoTime());
-            load.run();
-            end.set(System.nanoTime());
-            bench.stop().sleep(LoadTimeline.MARGIN_MS);
-        });
-        LoadTimeline timeline = new LoadTimeline(store, samples, start.get(), end.get());
-        bench.report(
-                timeline.during().p99Ms(),
-                "%s, %d connections: p99 ms during a load of %.1f s (%.2f before, %.2f after)",
-                store,
-                SingleReads.CONNECTIONS,
-                timeline.loadSeconds(),
-                timeline.before().p99Ms(),
-                timeline.after().p99Ms());
-        return timeline;
-    }
-
-    private void plot(List<LoadTimeline> stores) throws IOException {
-        String title = Output.text(
-                "%,d entities, %d connections, %,d reads per second; %,d reads per point",
-                data.count(), SingleReads.CONNECTIONS, SingleReads.READS_PER_SECOND, LoadTimeline.READS_PER_INTERVAL);
-        Path target = Path.of(System.getProperty("sluice.home", "."), "benchmarks", "target");
-        Path file = Files.createDirectories(target).resolve("read-latency.svg");
-        Files.writeString(file, LatencyPlot.svg(title, stores));
-        Output.line(bench.out(), "plot of the read latency: %s", file);
     }
 
     private void compare(Side gateway, Side peer, Selection selection, boolean isCold)

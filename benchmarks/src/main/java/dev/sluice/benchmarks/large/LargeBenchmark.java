@@ -28,8 +28,9 @@ import picocli.CommandLine.Spec;
             "Measures a realistic table that is 32 times the block cache.",
             "",
             "disk: the stored size, the bytes per read, cold reads against fio, and the read latency around a replace.",
-            "kvrocks: batches through the gateway, and single reads during a load, against Kvrocks, on a fifth of the table."
-                    + " Plots the single reads in benchmarks/target/read-latency.svg.",
+            "kvrocks: batches through the gateway, against Kvrocks, on a fifth of the table.",
+            "background: single reads during a replace, an app checkpoint and a scrub, and while Kvrocks loads."
+                    + " Plots the loads in benchmarks/target/read-latency.svg.",
             "replicas: batches, idle cost and memory of a server with 512 replicas, on a fifth of the table.",
             "growth: a load, a changes-only night, an app checkpoint, a restore and a rebuilt server, with a fifth of the table and with twice the table.",
             "",
@@ -93,6 +94,7 @@ public final class LargeBenchmark implements Callable<Integer> {
     enum Part {
         DISK,
         KVROCKS,
+        BACKGROUND,
         REPLICAS,
         GROWTH,
         NIGHT,
@@ -109,7 +111,7 @@ public final class LargeBenchmark implements Callable<Integer> {
         int niceness() {
             return switch (this) {
                 case DISK, KVROCKS, REPLICAS, GROWTH -> 19;
-                case NIGHT, MONTH, CHECKPOINT, DUCKDB, KINDS, BASELINE, COMPACTED, SINGLE, KILLED -> 0;
+                case BACKGROUND, NIGHT, MONTH, CHECKPOINT, DUCKDB, KINDS, BASELINE, COMPACTED, SINGLE, KILLED -> 0;
             };
         }
 
@@ -155,6 +157,7 @@ public final class LargeBenchmark implements Callable<Integer> {
             switch (part) {
                 case DISK -> DiskReads.run(bench, whole);
                 case KVROCKS -> new KvrocksComparison(bench, fifth).run();
+                case BACKGROUND -> new BackgroundLatency(bench, whole).run();
                 case REPLICAS -> new ManyReplicas(bench, fifth).run();
                 case NIGHT -> NightlyCosts.nights(bench, whole, NightlyCosts.MEASURED_NIGHT);
                 case MONTH -> NightlyCosts.nights(bench, whole, 30);

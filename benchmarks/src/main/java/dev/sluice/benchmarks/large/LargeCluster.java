@@ -10,12 +10,15 @@ import dev.sluice.client.CompactionOptions;
 import dev.sluice.client.SluiceClient;
 import dev.sluice.client.Table;
 import dev.sluice.common.file.LocalFileSystem;
+import dev.sluice.dist.Sluice;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.OneboxProcesses;
 import dev.sluice.dist.onebox.Readiness;
 import dev.sluice.wire.admin.NodeStatus;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -108,6 +111,20 @@ final class LargeCluster implements AutoCloseable {
     MeasuredProcess shell(String command) throws IOException, StoppedException {
         bench.progress("%s", command);
         return bench.sluice(List.of("shell", meta(), "-c", command));
+    }
+
+    /** Runs a command of the launcher in this process. The start of a JVM would disturb the servers, with which real tools share no CPU. */
+    void runHere(String... arguments) throws IOException, StoppedException {
+        bench.stop().throwIfStopped();
+        StringWriter output = new StringWriter();
+        PrintWriter writer = new PrintWriter(output);
+        if (Sluice.run(
+                        writer,
+                        writer,
+                        Stream.concat(Stream.of(arguments), Stream.of(meta())).toArray(String[]::new))
+                != 0) {
+            throw new IOException(arguments[0] + " failed: " + output);
+        }
     }
 
     /** Loads all columns of an export, and deletes the set. */

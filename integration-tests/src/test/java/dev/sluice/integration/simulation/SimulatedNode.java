@@ -332,6 +332,7 @@ final class SimulatedNode {
                         new NodeCheckpoints(
                                 cluster.checkpointStores().of(address),
                                 throttle.budget(),
+                                throttle.cpu(),
                                 process,
                                 new TransferSlots(CHECKPOINT_WRITERS, throttle.budget(), process, mount.sleeper()),
                                 cluster.checkpointStores().uploads().before(process.pool(chance, 100)),

@@ -15,6 +15,7 @@ import dev.sluice.bulkload.transfer.TransferSlots;
 import dev.sluice.bulkload.transfer.TransferThrottle;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.common.time.Clock;
+import dev.sluice.replica.throttle.CpuBudget;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -30,6 +31,7 @@ import java.util.concurrent.Executor;
 public record NodeCheckpoints(
         BlockStores stores,
         TransferThrottle throttle,
+        CpuBudget cpu,
         Clock clock,
         TransferSlots slots,
         Executor threads,
@@ -72,6 +74,7 @@ public record NodeCheckpoints(
     public static NodeCheckpoints uploading(
             BlockStores stores,
             TransferThrottle throttle,
+            CpuBudget cpu,
             Downloader downloader,
             Clock clock,
             int concurrentMax,
@@ -79,6 +82,7 @@ public record NodeCheckpoints(
         return new NodeCheckpoints(
                 stores,
                 throttle,
+                cpu,
                 clock,
                 new TransferSlots(concurrentMax, throttle, clock),
                 threads,

@@ -28,6 +28,7 @@ import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.EngineSnapshot;
 import dev.sluice.replica.engine.ScannedRows;
 import dev.sluice.replica.node.AgreedClock;
+import dev.sluice.replica.throttle.CpuBudget;
 import dev.sluice.wire.internal.CheckpointOrder;
 import dev.sluice.wire.internal.CheckpointPhase;
 import dev.sluice.wire.internal.CheckpointReport;
@@ -61,7 +62,7 @@ final class UploadAttempt {
     private final NodeCheckpoints node;
     private final AgreedClock clock;
     private final Runnable onEnd;
-    private final StopSignal stop = new StopSignal();
+    private final StopSignal stop;
     private final AtomicBoolean hasSnapshot = new AtomicBoolean(true);
     private final AtomicLong takenOver = new AtomicLong();
     private volatile CheckpointReport report;
@@ -99,6 +100,9 @@ final class UploadAttempt {
         this.node = node;
         this.clock = clock;
         this.onEnd = onEnd;
+        this.stop = node.cpu()
+                .begin(CpuBudget.Work.APP_CHECKPOINT, new StopSignal())
+                .signal();
         this.report = newReport(CheckpointPhase.WAITING, 0, 0);
     }
 
@@ -427,8 +431,9 @@ final class UploadAttempt {
         stop.throwIfStopped();
         if (writtenBytes > 0) {
             node.throttle().acquire(writtenBytes, stop);
-            takenOver.addAndGet(writtenBytes); // shows progress while the rows stand still
         }
+        // Shows the leader progress while the rows stand still, also while a file is only hashed.
+        takenOver.addAndGet(rowsDone == report.getRowsDone() ? Math.max(1, writtenBytes) : writtenBytes);
         onProgress(rowsDone, bytesDone);
         Objects.requireNonNull(slot).pass(stop);
     }

@@ -58,7 +58,12 @@ public interface EngineMaintenance {
      * Verifies a file of {@link #storedFiles} or of a {@link #checkpoint} against the checksums that were made when it was written.
      * Throws {@link EngineException.Kind#DAMAGE} on a mismatch. A file that has become obsolete passes. Blocks.
      */
-    void verify(Path file);
+    default void verify(Path file) {
+        verify(file, () -> {});
+    }
+
+    /** Also calls {@code pause} between the blocks whose rows it reads. The engine can be closed during a pause. */
+    void verify(Path file, Runnable pause);
 
     /**
      * Drops a generation. Its snapshots stay readable, and its space is freed when the last one closes. Returns false if the generation is

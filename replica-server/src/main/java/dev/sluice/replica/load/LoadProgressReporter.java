@@ -26,6 +26,8 @@ final class LoadProgressReporter {
     /** Delay before resending a report that was not acknowledged. */
     private static final long RETRY_MS = 300;
 
+    private static final long CPU_REVIEW_MS = 1_000;
+
     private final LoadTarget target;
     private final NodeLoads node;
     private final GroupDriver group;
@@ -39,6 +41,7 @@ final class LoadProgressReporter {
     private long sequence;
     private String obstacle = "";
     private String stallReason = "";
+    private boolean lacksCpu;
     /** The load in the leader's directive to this replica while it is not in a group; 0 for none. */
     private long outsideGroupLoadId;
 
@@ -125,6 +128,19 @@ final class LoadProgressReporter {
         }
     }
 
+    /** Reports when the CPU budget starts or ceases to slow the attempt, until the attempt ends. */
+    void watchCpuBudget(StagingAttempt attempt) {
+        lacksCpu = attempt.lacksCpu();
+        target.loop().schedule(CPU_REVIEW_MS, () -> {
+            if (!closed && !attempt.ended().isDone()) {
+                if (lacksCpu != attempt.lacksCpu()) {
+                    scheduleReport(0);
+                }
+                watchCpuBudget(attempt);
+            }
+        });
+    }
+
     /** Sends a report immediately. */
     void reportNow() {
         sequence = node.nextReportSequence();
@@ -188,7 +204,7 @@ final class LoadProgressReporter {
         return amend.apply(MemberReport.of(
                 load.get(),
                 progress,
-                node.delayReasons(queuePosition.getAsInt(), obstacle, stallReason),
+                node.delayReasons(queuePosition.getAsInt(), obstacle, stallReason, lacksCpu),
                 sequence,
                 target.incarnation()));
     }

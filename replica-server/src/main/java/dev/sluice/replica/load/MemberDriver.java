@@ -178,6 +178,9 @@ final class MemberDriver implements ReplicaLoads {
     }
 
     private void order(LoadOrder wanted) {
+        if (work != null) {
+            work.onOrder(wanted);
+        }
         applyOutcome(load.onOrder(wanted.forMember(target.self()), target), "order: " + wanted.goalName());
     }
 
@@ -313,6 +316,7 @@ final class MemberDriver implements ReplicaLoads {
                 staged -> target.engine().findBehindConflict(staged),
                 relay);
         work = created;
+        progressReporter.watchCpuBudget(created);
         return created;
     }
 

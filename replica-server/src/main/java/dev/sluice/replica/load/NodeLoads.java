@@ -7,6 +7,7 @@ import dev.sluice.bulkload.repack.Repacker;
 import dev.sluice.bulkload.store.BlockStores;
 import dev.sluice.bulkload.transfer.DownloadOptions;
 import dev.sluice.bulkload.transfer.Downloader;
+import dev.sluice.bulkload.transfer.SlotGate;
 import dev.sluice.bulkload.transfer.TransferSlots;
 import dev.sluice.bulkload.verify.PartitionVerifier;
 import dev.sluice.bulkload.work.LoadThreads;
@@ -23,7 +24,9 @@ import dev.sluice.common.time.Clock;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.driver.LoadTarget;
 import dev.sluice.replica.driver.ReplicaLoads;
+import dev.sluice.replica.throttle.CpuBudget;
 import dev.sluice.replica.throttle.NodeThrottle;
+import dev.sluice.replica.throttle.Pacer;
 import java.nio.file.Path;
 import java.security.PublicKey;
 import java.util.List;
@@ -173,7 +176,7 @@ public final class NodeLoads implements ReplicaLoads.Factory, AutoCloseable {
                 world.clock,
                 sleeper);
         this.downloader = downloader;
-        this.verifier = new PartitionVerifier(world.files, world.throttle.budget()::takeTurn);
+        this.verifier = new PartitionVerifier(world.files);
         this.workers = workers;
         this.fetchers = fetchers;
         this.deleter = deleter;
@@ -287,6 +290,20 @@ public final class NodeLoads implements ReplicaLoads.Factory, AutoCloseable {
         return counts;
     }
 
+    Pacer newPacer(StopSignal stop) {
+        return world.throttle.cpu().begin(CpuBudget.Work.LOAD, stop);
+    }
+
+    /** Makes a download wait for the CPU budget too. The slot sees progress after each wait. */
+    SlotGate paced(SlotGate slot, Pacer pacer) {
+        return stop -> {
+            if (!world.throttle.hasOwnFloor()) {
+                pacer.pause();
+            }
+            slot.pass(stop);
+        };
+    }
+
     NodeThrottle throttle() {
         return world.throttle;
     }
@@ -322,9 +339,9 @@ public final class NodeLoads implements ReplicaLoads.Factory, AutoCloseable {
         return world.clock;
     }
 
-    NodeDelayReasons delayReasons(int waitBefore, String obstacle, String stallReason) {
+    NodeDelayReasons delayReasons(int waitBefore, String obstacle, String stallReason, boolean lacksCpu) {
         return new NodeDelayReasons(
-                waitBefore, obstacle, crashGuard.count(), throttle().state().hint(), stallReason);
+                waitBefore, obstacle, crashGuard.count(), throttle().state().hint(), stallReason, lacksCpu);
     }
 
     /** What keeps the app from getting a slot, apart from its own downloads. */

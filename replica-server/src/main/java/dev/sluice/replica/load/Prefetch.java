@@ -114,7 +114,7 @@ final class Prefetch {
 
     private void start(Job job, StopSignal jobStop) {
         StopSignal.Registration registration = stop.onStop(jobStop::stop);
-        SlotGate gate = slot.ticket();
+        SlotGate gate = node.paced(slot.ticket(), node.newPacer(jobStop));
         CompletableFuture<Boolean> abandoned = new CompletableFuture<>();
         ended = CompletableFuture.completedFuture(job)
                 .thenComposeAsync(
@@ -200,7 +200,7 @@ final class Prefetch {
                 false,
                 node.clock().wallMs());
         try {
-            node.verifier().verify(request, jobStop, progress -> slot.onProgress());
+            node.verifier().verify(request, node.newPacer(jobStop).signal(), progress -> slot.onProgress());
             files.record(job.file, Checked.ROWS);
         } catch (SourceException e) {
             logSkipped(job.file, e);

@@ -30,6 +30,8 @@ import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
+import dev.sluice.replica.throttle.CpuBudget;
+import dev.sluice.replica.throttle.Pacer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.PublicKey;
@@ -64,6 +66,7 @@ final class StagingAttempt {
     private final BehindCheck engine;
     private final Relay relay;
     private final StopSignal stop = new StopSignal();
+    private final Pacer pacer;
     private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
     private final AtomicBoolean isEnding = new AtomicBoolean();
     private volatile boolean begun;
@@ -107,6 +110,19 @@ final class StagingAttempt {
         this.listener = listener;
         this.engine = engine;
         this.relay = relay;
+        this.pacer = node.newPacer(stop);
+        onOrder(order);
+    }
+
+    /** Leaves the CPU budget once the load has become urgent. */
+    void onOrder(LoadOrder newest) {
+        if (newest.isUrgent()) {
+            pacer.exempt();
+        }
+    }
+
+    boolean lacksCpu() {
+        return !pacer.isExempt() && node.throttle().cpu().isThrottled(CpuBudget.Work.LOAD);
     }
 
     void stop() {
@@ -235,9 +251,12 @@ final class StagingAttempt {
         try {
             if (rules.comparesMd5ForAll()) {
                 node.verifier()
-                        .verifyMd5(request, file -> node.relayServer().isMd5Verified(gpid, order.loadId(), file), stop);
+                        .verifyMd5(
+                                request,
+                                file -> node.relayServer().isMd5Verified(gpid, order.loadId(), file),
+                                pacer.signal());
             }
-            node.verifier().verify(request, stop, progress -> {});
+            node.verifier().verify(request, pacer.signal(), progress -> {});
         } catch (SourceException e) {
             if (StagingRules.isOfNode(e)) {
                 node.files().delete(disk.staging(order.loadId()).file(new SstFileName(e.file())));
@@ -255,7 +274,7 @@ final class StagingAttempt {
         }
         return rules.isRepacked(manifest)
                 ? new Repacking(node, where + ": load " + order.loadId(), rules, disk.cache())
-                        .repack(directory, manifest, stop)
+                        .repack(directory, manifest, pacer.signal())
                 : directory.paths(manifest);
     }
 
@@ -279,8 +298,8 @@ final class StagingAttempt {
         node.relayServer().offer(gpid, order.loadId(), order.manifestDigest(), copy);
         // The member that checks the MD5 for the whole group does so during the download.
         boolean isMd5Later = rules.isMd5Later() && !rules.comparesMd5ForAll();
-        Download download =
-                node.downloader().start(source, manifest, relay, copy, isMd5Later, slot, listener::onProgress);
+        Download download = node.downloader()
+                .start(source, manifest, relay, copy, isMd5Later, node.paced(slot, pacer), listener::onProgress);
         retriedError = download::findRetriedError;
         StopSignal.Registration registration = stop.onStop(download::stop);
         var unused = download.outcome().thenAccept(outcome -> {

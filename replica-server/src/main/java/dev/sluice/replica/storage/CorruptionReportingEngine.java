@@ -101,9 +101,9 @@ public final class CorruptionReportingEngine implements EngineReader, EngineMain
     }
 
     @Override
-    public void verify(Path file) {
+    public void verify(Path file, Runnable pause) {
         watchWriting(() -> {
-            maintenance.verify(file);
+            maintenance.verify(file, pause);
             return true;
         });
     }

@@ -4,16 +4,19 @@ import dev.sluice.bulkload.throttle.AdaptiveLimit;
 import dev.sluice.bulkload.throttle.ThrottleSettings;
 import dev.sluice.bulkload.throttle.ThrottleState;
 import dev.sluice.bulkload.transfer.TransferThrottle;
-import dev.sluice.bulkload.work.Turns;
 import dev.sluice.common.command.RemoteCommands;
 import dev.sluice.common.config.Config;
 import dev.sluice.common.metrics.LatencyMeter;
 import dev.sluice.common.metrics.Metrics;
 import dev.sluice.common.time.Clock;
 import dev.sluice.common.time.EventLoop;
+import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.Deque;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 import org.jspecify.annotations.Nullable;
@@ -21,17 +24,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The transfer throttle of a node: one byte rate budget shared by loads and learning. It records client read latencies, and several times a
- * second lets {@link AdaptiveLimit} adjust the budget.
+ * The limits of a node's background work: one byte rate for transfers, and one {@link CpuBudget}. It records client read latencies, and
+ * adjusts both limits several times a second.
  *
  * <p>Thread-safe. Until {@link #start}, only the configured limit applies.
  */
 public final class NodeThrottle {
     private static final Logger LOG = LoggerFactory.getLogger(NodeThrottle.class);
 
+    private static final double CPU_PART_MIN = 0.1;
+    /** A low estimate of what one CPU downloads and verifies in a second. */
+    private static final double BYTES_PER_CPU_SECOND = 16 << 20;
+    /**
+     * The tolerated mean wait of network threads for a CPU, for each percent by which reads may slow down. The default gives 100 µs, which
+     * means that one wake-up in 30 waits for a scheduler's time slice. The read latency that the server measures omits this wait.
+     */
+    private static final long WAIT_MICROS_PER_PERCENT = 2;
+    /** A server has clients while it gets this many requests within {@link #CLIENTS_MS}. */
+    private static final int REQUESTS_MIN = 20;
+
+    private static final long CLIENTS_MS = 5_000;
+
     private final Config config;
     private final Clock clock;
-    private final Turns besideReads;
+    private final Processors processors;
+    private final CpuBudget cpu;
     private final TransferThrottle budget;
     private final Recorder reads = new Recorder(AdaptiveLimit.READ_MICROS_MAX, AdaptiveLimit.READ_DIGITS);
     private final AtomicLong cuts = new AtomicLong();
@@ -40,17 +57,22 @@ public final class NodeThrottle {
     private final AdaptiveLimit limit;
     private @Nullable Histogram spare;
     private long bytesSeen;
+    private long cpuNanosSeen;
+    /** The total of requests at each recent tick. */
+    private final Deque<Long> requestTotals = new ArrayDeque<>();
+
+    private volatile long networkWaitMicros;
 
     private volatile ThrottleState state;
 
     /** Creates a throttle configured by {@link ThrottleOptions}. Option changes take effect immediately. */
     public NodeThrottle(Config config, Clock clock) {
-        this(config, clock, Turns.ANY_TIME);
+        this(config, clock, Processors.SIMULATED);
     }
 
-    /** Creates a throttle in which {@code besideReads} limits the CPU-heavy work of loads while clients read. */
-    public NodeThrottle(Config config, Clock clock, Turns besideReads) {
-        this.besideReads = besideReads;
+    public NodeThrottle(Config config, Clock clock, Processors processors) {
+        this.processors = processors;
+        this.cpu = new CpuBudget(processors, clock);
         this.config = config;
         this.clock = clock;
         this.limit = new AdaptiveLimit(settings(), clock.nowMs());
@@ -68,6 +90,24 @@ public final class NodeThrottle {
         return budget;
     }
 
+    public CpuBudget cpu() {
+        return cpu;
+    }
+
+    /** Whether an operator has chosen the minimum transfer rate. Downloads then do not wait for the CPU budget. */
+    public boolean hasOwnFloor() {
+        return config.get(ThrottleOptions.FLOOR) != ThrottleOptions.DEFAULT_FLOOR;
+    }
+
+    /** How many CPUs publishes may use now. */
+    public int processorsMax() {
+        return state.readP99Micros() > 0 && config.get(ThrottleOptions.ADAPTIVE) ? allButOne() : Integer.MAX_VALUE;
+    }
+
+    private int allButOne() {
+        return Math.max(1, processors.count() - 1);
+    }
+
     /** The lock-free recorder for the latency of foreground client reads. */
     public LatencyMeter reads() {
         return (amount, unit) ->
@@ -79,15 +119,39 @@ public final class NodeThrottle {
         return state;
     }
 
-    /** Starts adjusting the limit periodically, until the loop is closed. */
-    public void start(EventLoop loop) {
+    /** Starts adjusting the limits periodically, until the loop is closed. {@code requests} counts the clients' reads and writes. */
+    public void start(EventLoop loop, LongSupplier requests) {
         loop.schedule(AdaptiveLimit.TICK_MS, () -> {
-            tick();
-            start(loop);
+            adjustTransfers();
+            adjustCpu(requests.getAsLong());
+            start(loop, requests);
         });
     }
 
-    private synchronized void tick() {
+    private synchronized void adjustCpu(long requests) {
+        requestTotals.addLast(requests);
+        if (requestTotals.size() > CLIENTS_MS / AdaptiveLimit.TICK_MS) {
+            requestTotals.removeFirst();
+        }
+        // The total falls when a replica closes.
+        if (requests - Collections.min(requestTotals) < REQUESTS_MIN || !config.get(ThrottleOptions.ADAPTIVE)) {
+            networkWaitMicros = 0;
+            cpu.lift();
+            return;
+        }
+        networkWaitMicros = processors.networkWaitMicros();
+        boolean clientsSuffer = state.readP99Micros() > state.slowP99Micros()
+                || networkWaitMicros > WAIT_MICROS_PER_PERCENT * (config.get(ThrottleOptions.SLOW_PERCENT) - 100);
+        double forFloor = hasOwnFloor() ? config.get(ThrottleOptions.FLOOR) / BYTES_PER_CPU_SECOND : 0;
+        cpu.onTick(clientsSuffer, Math.max(CPU_PART_MIN * processors.count(), forFloor), allButOne());
+    }
+
+    private synchronized void adjustTransfers() {
+        long cpuNanos = cpu.totalNanos();
+        if ((cpuNanos - cpuNanosSeen) / 1e6 > AdaptiveLimit.TICK_MS * CPU_PART_MIN * processors.count() / 2) {
+            limit.onBusy(clock.nowMs());
+        }
+        cpuNanosSeen = cpuNanos;
         Histogram answered = reads.getIntervalHistogram(spare);
         spare = answered;
         long bytes = budget.passedBytes();
@@ -102,8 +166,6 @@ public final class NodeThrottle {
     private void applyState(ThrottleState next) {
         ThrottleState before = state;
         state = next;
-        boolean isRead = next.readP99Micros() > 0;
-        budget.setTurns(isRead && config.get(ThrottleOptions.ADAPTIVE) ? besideReads : Turns.ANY_TIME);
         if (next.bytesPerSecond() != before.bytesPerSecond()) {
             budget.setBytesPerSecondMax(next.bytesPerSecond());
         }
@@ -139,7 +201,7 @@ public final class NodeThrottle {
                 arguments -> RemoteCommands.answer(fields(state)));
     }
 
-    private static Map<String, Object> fields(ThrottleState now) {
+    private Map<String, Object> fields(ThrottleState now) {
         Map<String, Object> fields = new TreeMap<>();
         fields.put("bytes_per_second_max", now.bytesPerSecond());
         fields.put("reason", now.reason().description());
@@ -149,10 +211,20 @@ public final class NodeThrottle {
         fields.put("quiet_read_p99_us", now.quietP99Micros());
         fields.put("quiet_read_p99_is_measured", now.quietMeasured());
         fields.put("slow_read_p99_us", now.slowP99Micros());
+        fields.put("background_cpus_max", Math.round(cpu.limit() * 100) / 100.0);
+        fields.put("network_cpu_wait_us", networkWaitMicros);
         return fields;
     }
 
     public void registerMetrics(Metrics metrics) {
+        metrics.gauge(
+                "background_cpus_max",
+                "CPUs that loads, app checkpoints, scans and scrubs may use now; 0 means no limit.",
+                cpu::limit);
+        metrics.counter(
+                "background_cpu_ms",
+                "CPU time of loads, app checkpoints, scans and scrubs, in milliseconds.",
+                () -> cpu.totalNanos() / 1e6);
         metrics.gauge(
                 "bulk_load_bytes_per_second_max",
                 "Configured transfer rate limit of this node, in bytes per second; 0 means no limit.",

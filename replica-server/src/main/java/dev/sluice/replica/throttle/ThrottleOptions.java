@@ -17,13 +17,16 @@ public final class ThrottleOptions {
     /** Whether transfers back off when client reads slow down. */
     public static final Option<Boolean> ADAPTIVE = Options.bool("replication", "transfer_throttle_adaptive")
             .defaultValue(true)
-            .doc("Throttle transfers, down to a minimum rate, while client reads are slower than they"
-                    + " are without transfers.")
+            .doc(
+                    "Throttle transfers, down to a minimum rate, while client reads are slower than they"
+                            + " are without transfers. Also limit the CPU time of background work while the server has clients.")
             .mutable();
+
+    static final long DEFAULT_FLOOR = 16L << 20;
 
     /** The minimum rate while backing off. */
     public static final Option<Long> FLOOR = Options.bytes("replication", "transfer_throttle_floor_bytes_per_second")
-            .defaultValue(16L << 20)
+            .defaultValue(DEFAULT_FLOOR)
             .range(1L << 20, 1L << 40)
             .doc("Minimum rate of throttled transfers, in bytes per second, so that every load finishes.")
             .mutable();

@@ -1,4 +1,4 @@
-/** The transfer rate budget that a node's loads and learning share. Read {@link dev.sluice.replica.throttle.NodeThrottle} first. */
+/** The transfer rate and the CPU time that a node's background work shares. Read {@link dev.sluice.replica.throttle.NodeThrottle} first. */
 @NullMarked
 package dev.sluice.replica.throttle;
 

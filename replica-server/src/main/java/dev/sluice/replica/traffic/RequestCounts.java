@@ -119,6 +119,11 @@ public final class RequestCounts {
         return Objects.requireNonNull(bytes.get(kind));
     }
 
+    /** The capacity units of all reads and writes so far. */
+    public long units() {
+        return readUnits.total() + writeUnits.total();
+    }
+
     public RateCounter readUnits() {
         return readUnits;
     }

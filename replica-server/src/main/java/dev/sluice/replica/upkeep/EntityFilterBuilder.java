@@ -1,9 +1,12 @@
 package dev.sluice.replica.upkeep;
 
+import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.engine.EngineMaintenance;
 import dev.sluice.replica.storage.OffLoop;
+import dev.sluice.replica.throttle.CpuBudget;
+import dev.sluice.replica.throttle.Pacer;
 import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -12,15 +15,19 @@ import org.slf4j.LoggerFactory;
 final class EntityFilterBuilder {
     private static final Logger LOG = LoggerFactory.getLogger(EntityFilterBuilder.class);
     private static final long STEP_MS = 50;
+    /** Each step reopens a file and adds a segment to the filter, so much shorter steps would be wasteful. */
+    private static final long SCAN_STEP_BESIDE_CLIENTS_MS = 10;
+
     private static final long RETRY_MS = 600_000;
 
     private final Gpid gpid;
     private final EventLoop loop;
     private final Executor pool;
-    private final FilterScanBudget budget;
+    private final CpuBudget budget;
     private long nextStepAtMs = Long.MIN_VALUE;
+    private boolean wasScanning;
 
-    EntityFilterBuilder(Gpid gpid, EventLoop loop, Executor pool, FilterScanBudget budget) {
+    EntityFilterBuilder(Gpid gpid, EventLoop loop, Executor pool, CpuBudget budget) {
         this.gpid = gpid;
         this.loop = loop;
         this.pool = pool;
@@ -33,8 +40,10 @@ final class EntityFilterBuilder {
             return;
         }
         nextStepAtMs = Long.MAX_VALUE;
-        OffLoop.call(pool, loop, () -> step(engine), (isScanning, failure) -> {
-            nextStepAtMs = Boolean.TRUE.equals(isScanning) ? budget.charge(loop.nowMs(), STEP_MS) : loop.nowMs();
+        long stepMs = wasScanning && budget.limit() > 0 ? SCAN_STEP_BESIDE_CLIENTS_MS : STEP_MS;
+        OffLoop.call(pool, loop, () -> step(engine, stepMs), (isScanning, failure) -> {
+            wasScanning = Boolean.TRUE.equals(isScanning);
+            nextStepAtMs = loop.nowMs() + (wasScanning ? budget.delayMs(CpuBudget.Work.SCAN) : 0);
             // Nothing is due in an engine that was closed meanwhile.
             if (failure != null && engine.isEntityFilterDue()) {
                 LOG.warn(
@@ -44,8 +53,14 @@ final class EntityFilterBuilder {
         });
     }
 
-    private boolean step(EngineMaintenance engine) {
-        long endMs = loop.nowMs() + STEP_MS;
-        return engine.buildEntityFilter(() -> loop.nowMs() >= endMs);
+    private boolean step(EngineMaintenance engine, long stepMs) {
+        long endMs = loop.nowMs() + stepMs;
+        try (Pacer pacer = budget.begin(CpuBudget.Work.SCAN, new StopSignal())) {
+            boolean isScanning = engine.buildEntityFilter(() -> loop.nowMs() >= endMs);
+            if (!isScanning) {
+                pacer.exempt(); // reading stored filters is part of opening a replica or a generation
+            }
+            return isScanning;
+        }
     }
 }

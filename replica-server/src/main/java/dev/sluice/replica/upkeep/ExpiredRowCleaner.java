@@ -1,6 +1,7 @@
 package dev.sluice.replica.upkeep;
 
 import dev.sluice.bulkload.table.TableMetadata;
+import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.time.EventLoop;
@@ -14,6 +15,8 @@ import dev.sluice.replica.storage.Applier;
 import dev.sluice.replica.storage.CorruptionReportingEngine;
 import dev.sluice.replica.storage.EngineSlot;
 import dev.sluice.replica.storage.ReplicaSettings;
+import dev.sluice.replica.throttle.CpuBudget;
+import dev.sluice.replica.throttle.Pacer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
@@ -56,6 +59,7 @@ final class ExpiredRowCleaner {
     private final AgreedClock clock;
     private final MaintenanceProgress progress;
     private final ExpiryScanBudget budget;
+    private final CpuBudget cpu;
     /** Null until the first step, which resumes at the saved position. */
     private byte @Nullable [] position;
 
@@ -86,7 +90,9 @@ final class ExpiredRowCleaner {
             Applier applier,
             MaintenanceProgress progress,
             ReplicaSettings.Expiry settings,
-            ExpiryScanBudget budget) {
+            ExpiryScanBudget budget,
+            CpuBudget cpu) {
+        this.cpu = cpu;
         this.budget = budget;
         this.gpid = gpid;
         this.loop = loop;
@@ -136,7 +142,7 @@ final class ExpiredRowCleaner {
         }
         maintenance.execute(() -> {
             Found found;
-            try {
+            try (Pacer ignored = cpu.begin(CpuBudget.Work.SCAN, new StopSignal())) {
                 byte[] start = from == null ? progress.scanPosition() : from;
                 isResumed = from == null ? start.length > 0 : isResumed;
                 found = find(engine, start, rowsMax, expiryNow.getAsInt(), keepsKeys);
@@ -233,6 +239,7 @@ final class ExpiredRowCleaner {
                         found.rows(),
                         found.bytes(),
                         found.expired().size());
+        allowedAtMs = Math.max(allowedAtMs, loop.nowMs() + cpu.delayMs(CpuBudget.Work.SCAN));
         if (next == null) {
             endScan(engine);
             nextAtMs = Math.max(allowedAtMs, loop.nowMs() + settings.intervalMs());

@@ -1,6 +1,6 @@
 package dev.sluice.replica.upkeep;
 
-/** Limits the scans for expired rows of all replicas of a server together, and serves them in turn. Thread-safe. */
+/** Limits the disk reads and the event loops' time of all scans for expired rows of a server, and serves them in turn. Thread-safe. */
 public final class ExpiryScanBudget {
     /** The keys and values of a step count as at least one row for each this many bytes. */
     private static final int ROW_BYTES = 128;

@@ -2,6 +2,7 @@ package dev.sluice.replica.upkeep;
 
 import dev.sluice.replica.checkpoint.NodeCheckpoints;
 import dev.sluice.replica.compaction.CompactionSlots;
+import dev.sluice.replica.throttle.CpuBudget;
 
 /** The server-wide limits and threads for the compactions, app checkpoints, scrubs and scans of replicas. */
 public record MaintenanceServices(
@@ -9,4 +10,4 @@ public record MaintenanceServices(
         NodeCheckpoints appCheckpoints,
         NodeScrubs scrubs,
         ExpiryScanBudget expiryScans,
-        FilterScanBudget filterScans) {}
+        CpuBudget cpu) {}

@@ -62,10 +62,19 @@ public final class ReplicaMaintenance {
                 .reservations(directory.engine())
                 .reserve(directory.engine(), bytes, 0)
                 .release();
-        this.entityFilter = new EntityFilterBuilder(gpid, loop, pool, services.filterScans());
-        this.scrub = new Scrub(services.scrubs(), storage);
+        this.entityFilter = new EntityFilterBuilder(gpid, loop, pool, services.cpu());
+        this.scrub = new Scrub(services.scrubs(), services.cpu(), storage);
         this.expiredRows = new ExpiredRowCleaner(
-                gpid, loop, clock, pool, slot, storage.applier(), progress, settings.expiry(), services.expiryScans());
+                gpid,
+                loop,
+                clock,
+                pool,
+                slot,
+                storage.applier(),
+                progress,
+                settings.expiry(),
+                services.expiryScans(),
+                services.cpu());
         this.keptGenerations = new GenerationRetention(gpid, loop, clock, pool, progress, settings.retention());
         this.compaction =
                 new ManualCompaction(gpid, loop, services.compactions(), space, settings.compaction(), onReportChanged);

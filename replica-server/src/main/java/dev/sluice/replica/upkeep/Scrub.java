@@ -1,5 +1,6 @@
 package dev.sluice.replica.upkeep;
 
+import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.time.ClockTolerance;
 import dev.sluice.common.time.EventLoop;
@@ -7,6 +8,8 @@ import dev.sluice.replica.disk.FileDescriptorBudget;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.log.LogException;
 import dev.sluice.replica.storage.ReplicaStorage;
+import dev.sluice.replica.throttle.CpuBudget;
+import dev.sluice.replica.throttle.Pacer;
 import dev.sluice.replica.upkeep.NodeScrubs.State;
 import java.nio.file.Path;
 import java.util.concurrent.Executor;
@@ -28,6 +31,8 @@ public final class Scrub {
     private final FileSystem files;
     private final Path path;
     private final NodeScrubs node;
+    private final CpuBudget cpu;
+    private final StopSignal closing = new StopSignal();
     private final long openedAtMs;
 
     private volatile ScrubProgress progress = ScrubProgress.NONE;
@@ -43,11 +48,11 @@ public final class Scrub {
     /** A task or a timer is pending. */
     private boolean isBusy;
 
-    private volatile boolean closed;
     private long notBeforeMs;
     private long saveAtMs;
 
-    Scrub(NodeScrubs node, ReplicaStorage storage) {
+    Scrub(NodeScrubs node, CpuBudget cpu, ReplicaStorage storage) {
+        this.cpu = cpu;
         this.storage = storage;
         this.loop = storage.loop();
         this.maintenance = storage.pool();
@@ -77,7 +82,7 @@ public final class Scrub {
         startsOver = true;
         pass = null;
         node.setResult(storage.gpid(), State.RUNNING, "");
-        if (closed) {
+        if (closing.isStopped()) {
             end(State.FAILED, "the replica was closed");
         }
     }
@@ -93,12 +98,12 @@ public final class Scrub {
     }
 
     void close() {
-        closed = true;
+        closing.stop();
         end(State.FAILED, "the replica was closed");
     }
 
     private void advance() {
-        if (isBusy || closed) {
+        if (isBusy || closing.isStopped()) {
             return;
         }
         String damage = storage.health().engineDamage();
@@ -160,7 +165,7 @@ public final class Scrub {
         ScrubProgress saving = progress;
         saveAtMs = loop.nowMs() + SAVE_MS;
         inBackground(() -> {
-            if (!closed) {
+            if (!closing.isStopped()) {
                 saving.write(files, path);
             }
             return () -> saved = saving;
@@ -179,15 +184,16 @@ public final class Scrub {
             isDamageRecorded = false;
         }
         ScrubPass current = pass;
-        long waitMs = node.tryAcquire(current.nextBytes());
+        long cpuWaitMs = cpu.delayMs(CpuBudget.Work.SCRUB);
+        long waitMs = cpuWaitMs > 0 ? cpuWaitMs : node.tryAcquire(current.nextBytes());
         if (waitMs > 0) {
             isBusy = true;
             loop.schedule(waitMs, this::resume);
             return;
         }
         inBackground(() -> {
-            try {
-                boolean isComplete = current.step();
+            try (Pacer pacer = cpu.begin(CpuBudget.Work.SCRUB, closing)) {
+                boolean isComplete = current.step(pacer::pause);
                 return () -> onStep(current, isComplete);
             } catch (RuntimeException e) {
                 return () -> onFailure(current, e);

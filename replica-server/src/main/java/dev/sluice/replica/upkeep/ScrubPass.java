@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * One pass over the files of an engine and then over the log, in small steps. Files and mutations that are written after it began
  * belong to the next pass. Used by one thread at a time.
  *
- * <p>The engine verifies a file in one call, at full speed. So the file is first read into the page cache, a chunk per step: the disk
+ * <p>The engine verifies a file's checksums in one call, at full speed. So the file is first read into the page cache, a chunk per step: the disk
  * then sees the throttled rate, and the engine is not held open while the scrub waits.
  */
 final class ScrubPass {
@@ -60,7 +60,7 @@ final class ScrubPass {
     }
 
     /** Returns true if the pass is complete. Throws what the engine or the log throws. Blocks. */
-    boolean step() {
+    boolean step(Runnable pause) {
         if (!isListed) {
             engine.storedFiles().stream()
                     .filter(file -> file.number() > verifiedFile)
@@ -74,7 +74,7 @@ final class ScrubPass {
         }
         offset = prefetch(file) ? offset + CHUNK_BYTES : file.bytes();
         if (offset >= file.bytes()) {
-            engine.verify(file.path());
+            engine.verify(file.path(), pause);
             verifiedFile = remaining.removeFirst().number();
             offset = 0;
         }

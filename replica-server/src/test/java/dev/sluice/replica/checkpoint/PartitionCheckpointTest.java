@@ -22,6 +22,8 @@ import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.testing.InMemoryEngineFactory;
 import dev.sluice.replica.mutation.Change.RowChange;
 import dev.sluice.replica.node.AgreedClock;
+import dev.sluice.replica.throttle.CpuBudget;
+import dev.sluice.replica.throttle.Processors;
 import dev.sluice.wire.internal.BeatReply;
 import dev.sluice.wire.internal.CheckpointOrder;
 import dev.sluice.wire.internal.CheckpointPhase;
@@ -61,6 +63,7 @@ final class PartitionCheckpointTest {
             new NodeCheckpoints(
                     new BlockStores(List.of()).with("store", new InMemoryBlockStore()),
                     TransferThrottle.unlimited(time),
+                    new CpuBudget(Processors.SIMULATED, time),
                     time,
                     slots,
                     waiting::add,

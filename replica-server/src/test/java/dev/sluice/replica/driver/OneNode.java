@@ -34,8 +34,9 @@ import dev.sluice.replica.replication.Prepare;
 import dev.sluice.replica.storage.CorruptionTracker;
 import dev.sluice.replica.storage.ReplicaSettings;
 import dev.sluice.replica.storage.StorageServices;
+import dev.sluice.replica.throttle.CpuBudget;
+import dev.sluice.replica.throttle.Processors;
 import dev.sluice.replica.upkeep.ExpiryScanBudget;
-import dev.sluice.replica.upkeep.FilterScanBudget;
 import dev.sluice.replica.upkeep.MaintenanceServices;
 import dev.sluice.replica.upkeep.NodeScrubs;
 import dev.sluice.wire.internal.AppDescription;
@@ -216,7 +217,7 @@ public final class OneNode implements Replicas.Listener {
                 ReplicasTest.noAppCheckpoints(time),
                 new NodeScrubs(time, SCRUB_MS, 1 << 20, bytes -> throttleWaitMs),
                 expiryBudget,
-                new FilterScanBudget(1));
+                new CpuBudget(Processors.SIMULATED, time));
         ReplicaServices services = new ReplicaServices(
                 SELF,
                 time.wallMs(),

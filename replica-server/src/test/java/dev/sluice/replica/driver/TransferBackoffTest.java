@@ -4,8 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.bulkload.throttle.ThrottleState.Reason;
-import dev.sluice.bulkload.work.StopSignal;
-import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.command.RemoteCommands;
@@ -53,12 +51,11 @@ class TransferBackoffTest {
     private final RpcHandlers handlers = new RpcHandlers();
     private final RemoteCommands commands = new RemoteCommands(ServerInfo.startedAt(0));
     private int answered;
-    private int turns;
 
     TransferBackoffTest() throws IOException {
         node = new OneNode(OneNode.DISK1);
         clock = new ReadClock(node.time);
-        throttle = new NodeThrottle(config, node.time, stop -> () -> turns++);
+        throttle = new NodeThrottle(config, node.time, () -> 4);
     }
 
     @BeforeEach
@@ -79,7 +76,7 @@ class TransferBackoffTest {
                 throttle.reads());
         assertThat(clients).isNotNull();
         throttle.registerCommands(commands);
-        throttle.start(node.time);
+        throttle.start(node.time, () -> answered);
         node.partitionCount = 1;
         node.sendDirective(P, 1, OneNode.SELF, List.of());
         assertThat(node.put(P, KEY, new byte[20])).isEqualTo(ErrorCode.ERR_OK);
@@ -87,14 +84,14 @@ class TransferBackoffTest {
     }
 
     @Test
-    void loadsTakeTurnsOnlyWhileClientsRead() throws StoppedException {
-        throttle.budget().takeTurn(new StopSignal()).close();
-        assertThat(turns).isEqualTo(1);
+    void backgroundWorkIsLimitedOnlyWhileThereAreClients() {
+        assertThat(throttle.processorsMax()).isEqualTo(3);
+        assertThat(throttle.cpu().limit()).isEqualTo(0.4);
 
         node.time.advance(6_000);
 
-        throttle.budget().takeTurn(new StopSignal()).close();
-        assertThat(turns).isEqualTo(1);
+        assertThat(throttle.processorsMax()).isEqualTo(Integer.MAX_VALUE);
+        assertThat(throttle.cpu().limit()).isZero();
     }
 
     @Test

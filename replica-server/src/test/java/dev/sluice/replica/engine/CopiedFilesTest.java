@@ -49,6 +49,8 @@ import dev.sluice.replica.engine.rocks.RocksEngineFactory;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
 import dev.sluice.replica.node.AgreedClock;
+import dev.sluice.replica.throttle.CpuBudget;
+import dev.sluice.replica.throttle.Processors;
 import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.internal.BeatReply;
 import dev.sluice.wire.internal.CheckpointOrder;
@@ -411,7 +413,13 @@ final class CopiedFilesTest {
         try (Downloader downloader =
                 new Downloader(new LocalFileSystem(), path -> disk, throttle, time, DownloadOptions.DEFAULTS)) {
             NodeCheckpoints node = NodeCheckpoints.uploading(
-                    new BlockStores(List.of()).with("store", remote), throttle, downloader, time, 1, Runnable::run);
+                    new BlockStores(List.of()).with("store", remote),
+                    throttle,
+                    new CpuBudget(Processors.SIMULATED, time),
+                    downloader,
+                    time,
+                    1,
+                    Runnable::run);
             PartitionCheckpoint writer = new PartitionCheckpoint(
                     new Gpid(1, 0),
                     time,

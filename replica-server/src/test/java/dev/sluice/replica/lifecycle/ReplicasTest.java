@@ -36,8 +36,9 @@ import dev.sluice.replica.node.AgreedClock;
 import dev.sluice.replica.storage.CorruptionTracker;
 import dev.sluice.replica.storage.ReplicaSettings;
 import dev.sluice.replica.storage.StorageServices;
+import dev.sluice.replica.throttle.CpuBudget;
+import dev.sluice.replica.throttle.Processors;
 import dev.sluice.replica.upkeep.ExpiryScanBudget;
-import dev.sluice.replica.upkeep.FilterScanBudget;
 import dev.sluice.replica.upkeep.MaintenanceServices;
 import dev.sluice.replica.upkeep.NodeScrubs;
 import dev.sluice.wire.internal.AppDescription;
@@ -265,7 +266,7 @@ public final class ReplicasTest {
                 noAppCheckpoints(clock),
                 new NodeScrubs(clock, 0, 1 << 20, bytes -> 0),
                 new ExpiryScanBudget(1, 1),
-                new FilterScanBudget(1));
+                new CpuBudget(Processors.SIMULATED, clock));
         return new ReplicaServices(
                 SELF,
                 1,
@@ -291,6 +292,7 @@ public final class ReplicasTest {
         return new NodeCheckpoints(
                 new BlockStores(List.of()),
                 TransferThrottle.unlimited(clock),
+                new CpuBudget(Processors.SIMULATED, clock),
                 clock,
                 new TransferSlots(1, TransferThrottle.unlimited(clock), clock),
                 Runnable::run,

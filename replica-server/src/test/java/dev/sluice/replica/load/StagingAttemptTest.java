@@ -32,26 +32,33 @@ import dev.sluice.common.file.DiskSpaceReservations;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.file.testing.CrashableFileSystem;
+import dev.sluice.common.time.Clock;
 import dev.sluice.common.time.SystemClock;
+import dev.sluice.common.time.testing.VirtualTime;
 import dev.sluice.replica.ReplicaOptions;
 import dev.sluice.replica.throttle.NodeThrottle;
+import dev.sluice.replica.throttle.Processors;
 import dev.sluice.wire.internal.LoadGoal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class StagingAttemptTest {
@@ -66,6 +73,9 @@ final class StagingAttemptTest {
     private Path target;
 
     private final ConcurrentLinkedQueue<String> heard = new ConcurrentLinkedQueue<>();
+    private NodeThrottle throttle = new NodeThrottle(Config.of(ReplicaOptions.schema()), new SystemClock());
+    private LoadGoal goal = LoadGoal.DOWNLOAD;
+    private int priority;
 
     /** B.1: deleting the replica's directory must wait until the work has stopped writing, not just been asked to stop. */
     @Test
@@ -170,17 +180,83 @@ final class StagingAttemptTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "nightly load, DOWNLOAD, 0, 16M, true,  true",
+        "own floor,    DOWNLOAD, 0, 4M,  false, true",
+        "restore,      DOWNLOAD, 9, 16M, false, false",
+        "late member,  PUBLISH,  0, 16M, false, false"
+    })
+    void onlyWorkThatCanWaitWaitsForTheCpuBudget(
+            String name, LoadGoal goal, int priority, String floor, boolean downloadWaits, boolean verificationWaits)
+            throws Exception {
+        this.goal = goal;
+        this.priority = priority;
+        VirtualTime time = new VirtualTime();
+        SlowProcessors processors = new SlowProcessors();
+        throttle = new NodeThrottle(
+                Config.of(
+                        ReplicaOptions.schema(), Map.of("replication.transfer_throttle_floor_bytes_per_second", floor)),
+                processors,
+                processors);
+        throttle.start(time, time::nowMs);
+        time.advance(1_000);
+        LocalFileSystem files = new LocalFileSystem();
+        Manifest manifest = storeManifest(List.of(storeRow("0.sst"), storeRow("1.sst"), storeRow("2.sst")));
+        try (BlockStores stores = new BlockStores(List.of(BlockService.of("local", "local_service", "")));
+                NodeLoads node = new NodeLoads(world(files, stores))) {
+            end(work(node, files, target, manifest), attempt -> attempt.startFetch(NOT_PREFETCHED, SlotGate.OPEN));
+            assertThat(processors.hasSlept.getAndSet(false)).as(name).isEqualTo(downloadWaits);
+
+            StagingAttempt verification = work(node, files, target, manifest);
+            end(verification, attempt -> attempt.startVerify(staged -> {}));
+            assertThat(processors.hasSlept.get()).as(name).isEqualTo(verificationWaits);
+            assertThat(verification.lacksCpu()).as(name).isEqualTo(verificationWaits);
+            assertThat(heard).containsExactly("done", "done");
+        }
+    }
+
+    /** Every look at the clock takes 10 ms of CPU time. */
+    private static final class SlowProcessors implements Processors, Clock {
+        final AtomicLong ms = new AtomicLong();
+        final AtomicBoolean hasSlept = new AtomicBoolean();
+
+        @Override
+        public int count() {
+            return 2;
+        }
+
+        @Override
+        public long threadCpuNanos() {
+            return nowNanos();
+        }
+
+        @Override
+        public void sleep(StopSignal stop, long duration) {
+            hasSlept.set(true);
+        }
+
+        @Override
+        public long nowMs() {
+            return ms.addAndGet(10);
+        }
+
+        @Override
+        public long wallMs() {
+            return nowMs();
+        }
+    }
+
     private static void end(StagingAttempt work, Consumer<StagingAttempt> start) throws Exception {
         start.accept(work);
         work.ended().get(60, TimeUnit.SECONDS);
     }
 
-    private static NodeLoads.World world(FileSystem files, BlockStores stores) {
+    private NodeLoads.World world(FileSystem files, BlockStores stores) {
         return world(files, path -> DiskSpaceReservations.of(files, path), stores);
     }
 
-    private static NodeLoads.World world(
-            FileSystem files, Function<Path, DiskSpaceReservations> disks, BlockStores stores) {
+    private NodeLoads.World world(FileSystem files, Function<Path, DiskSpaceReservations> disks, BlockStores stores) {
         SystemClock clock = new SystemClock();
         Config config = Config.of(ReplicaOptions.schema());
         return new NodeLoads.World(
@@ -190,7 +266,7 @@ final class StagingAttemptTest {
                 new SstRepacker(files),
                 clock,
                 config,
-                new NodeThrottle(config, clock),
+                throttle,
                 FaultPoints.none(),
                 DIRECTORY.resolve("loads-at-work"));
     }
@@ -229,7 +305,7 @@ final class StagingAttemptTest {
                 false,
                 new LoadOrder(
                         7,
-                        LoadGoal.DOWNLOAD,
+                        goal,
                         "local",
                         source.toString(),
                         manifest.digest(),
@@ -238,7 +314,7 @@ final class StagingAttemptTest {
                         1,
                         "full",
                         null,
-                        0,
+                        priority,
                         true,
                         KeepFrom.UNSPECIFIED,
                         List.of()),

@@ -49,7 +49,7 @@ import org.slf4j.LoggerFactory;
 public final class IngestedUpload implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(IngestedUpload.class);
     private static final byte[] NO_END = {};
-    private static final int ROWS_BETWEEN_REPORTS = 4096;
+    private static final int ROWS_BETWEEN_REPORTS = 256;
     private static final int BYTES_BETWEEN_REPORTS = 4096;
 
     private final FileSetSource checkpoint;

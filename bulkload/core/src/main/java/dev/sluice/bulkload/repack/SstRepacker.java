@@ -20,7 +20,7 @@ import java.util.function.LongConsumer;
 
 /** Repacks SST files in a single merge. Holds one block and the index of each overlapping file in memory, for at most 500 files. */
 public final class SstRepacker implements Repacker {
-    private static final int ROWS_BETWEEN_STOP_CHECKS = 4096;
+    private static final int ROWS_BETWEEN_STOP_CHECKS = 512;
 
     private final FileSystem files;
 

@@ -31,7 +31,7 @@ final class EntityFilterWriter {
                 || EntityBloom.areOverfilled(
                         segments.stream().map(EntitySegment::bloom).toList())) {
             segments.clear();
-            StoredEntityFilter.allEntitiesMatch(file, entity -> {
+            StoredEntityFilter.allEntitiesMatch(file, () -> {}, entity -> {
                 add(entity, 0, entity.length);
                 return !isAbandoned;
             });

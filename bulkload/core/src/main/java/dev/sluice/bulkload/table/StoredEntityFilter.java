@@ -106,17 +106,19 @@ public final class StoredEntityFilter {
     }
 
     /** Reads all rows of a file that has a filter, and returns true if the filter lacks one of them. */
-    public static boolean hidesRow(Path path) throws IOException, UnsupportedTableLayoutException {
+    public static boolean hidesRow(Path path, Runnable betweenBlocks)
+            throws IOException, UnsupportedTableLayoutException {
         try (FileSystem.File file = new LocalFileSystem().openForRead(path)) {
             StoredEntityFilter filter = read(file).orElse(null);
-            return filter != null && !allEntitiesMatch(file, entity -> filter.covers(entity, entity.length));
+            return filter != null
+                    && !allEntitiesMatch(file, betweenBlocks, entity -> filter.covers(entity, entity.length));
         }
     }
 
     /** Tests each entity of the file at least once, in ascending order, until one fails. */
-    static boolean allEntitiesMatch(FileSystem.File file, Predicate<byte[]> test)
+    static boolean allEntitiesMatch(FileSystem.File file, Runnable betweenBlocks, Predicate<byte[]> test)
             throws IOException, UnsupportedTableLayoutException {
-        for (TableRows rows = new TableRows(file, true); rows.nextBlock(); ) {
+        for (TableRows rows = new TableRows(file, true); rows.nextBlock(); betweenBlocks.run()) {
             while (rows.nextRow()) {
                 byte[] entity = EntityBloom.entityOf(rows.keyArray(), 0, rows.keyLength());
                 if (!test.test(entity)) {

@@ -60,6 +60,7 @@ public final class AdaptiveLimit {
     private final Deque<Interval> window = new ArrayDeque<>();
     private long lastTickMs;
     private long lastTransferMs;
+    private long lastBusyMs = Long.MIN_VALUE;
     private long lastCutMs;
     private long lastQuietMs;
     /** The adaptive limit, before the configured maximum is applied; 0 means unlimited. */
@@ -142,6 +143,11 @@ public final class AdaptiveLimit {
         return state;
     }
 
+    /** Keeps the reads until now out of the baseline, because work other than transfers may have slowed them. */
+    public void onBusy(long nowMs) {
+        lastBusyMs = nowMs;
+    }
+
     private void dropOld(long nowMs) {
         long reads = window.stream()
                 .mapToLong(each -> each.readMicros().getTotalCount())
@@ -172,7 +178,7 @@ public final class AdaptiveLimit {
         Interval oldest = window.getFirst();
         long beganMs = oldest.endMs() - oldest.lengthMs();
         // Use non-overlapping windows, so that no read is counted twice.
-        if (p99 > 0 && beganMs >= lastTransferMs + SETTLE_MS && beganMs >= lastQuietMs) {
+        if (p99 > 0 && beganMs >= Math.max(lastTransferMs + SETTLE_MS, lastBusyMs) && beganMs >= lastQuietMs) {
             quietWindows = Math.min(quietWindows + 1, QUIET_WINDOWS_REMEMBERED);
             quietMicros += (p99 - quietMicros) / quietWindows;
             lastQuietMs = nowMs;

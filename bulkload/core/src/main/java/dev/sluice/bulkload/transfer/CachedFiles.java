@@ -4,7 +4,6 @@ import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.transfer.PrefetchedFiles.Checked;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
-import dev.sluice.bulkload.work.Turns;
 import dev.sluice.common.file.FileSystem;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -20,7 +19,13 @@ import org.slf4j.LoggerFactory;
  *
  * @param isMd5Later true if the MD5 is verified before the publish, so that the CRC32C suffices for now
  */
-record CachedFiles(Downloader downloader, StagedCopy copy, StopSignal stop, ProgressMeter meter, boolean isMd5Later) {
+record CachedFiles(
+        Downloader downloader,
+        StagedCopy copy,
+        SlotGate slot,
+        StopSignal stop,
+        ProgressMeter meter,
+        boolean isMd5Later) {
     private static final Logger LOG = LoggerFactory.getLogger(CachedFiles.class);
     private static final int BUFFER_BYTES = 256 * 1024;
 
@@ -73,11 +78,10 @@ record CachedFiles(Downloader downloader, StagedCopy copy, StopSignal stop, Prog
             int read;
             while ((read = in.read(buffer.clear(), position)) > 0) {
                 stop.throwIfStopped();
-                try (Turns.Turn ignored = downloader.throttle.takeTurn(stop)) {
-                    crc.update(buffer.flip());
-                    if (needsMd5) {
-                        md5.update(buffer.rewind());
-                    }
+                slot.pass(stop);
+                crc.update(buffer.flip());
+                if (needsMd5) {
+                    md5.update(buffer.rewind());
                 }
                 position += read;
                 // Without progress, the download would count as stalled, here and in the relay chain.

@@ -7,7 +7,6 @@ import dev.sluice.bulkload.store.PartitionSource;
 import dev.sluice.bulkload.store.StoreRetries;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
-import dev.sluice.bulkload.work.Turns;
 import dev.sluice.common.file.DiskSpaceReservations;
 import dev.sluice.common.file.FileSystem;
 import java.io.IOException;
@@ -53,8 +52,8 @@ final class FileDownload {
     /** Periodic fsyncs overlap disk writes with hashing, and keep a log fsync from waiting for a whole large file. */
     private static final int BYTES_PER_SYNC = 4 * 1024 * 1024;
 
-    /** About 0.1 ms of work, which is the most that a read should wait for the CPU. */
-    private static final int STEP_BYTES_BESIDE_READS = 32 * 1024;
+    /** At most half a millisecond of work, after which the gate may delay the download. */
+    private static final int STEP_BYTES = 256 * 1024;
 
     private static final long READER_POLL_MS = 100;
     private static final int NOT_FOUND_ATTEMPTS_MAX = 4;
@@ -267,22 +266,19 @@ final class FileDownload {
     /** Hashes the next bytes, and writes them. */
     private void write(FileSystem.File target, ByteBuffer content, long position, boolean withMd5)
             throws IOException, StoppedException {
-        slot.pass(stop);
         int bytes = content.remaining();
-        try (Turns.Turn turn = downloader.throttle.takeTurn(stop)) {
-            int step = downloader.throttle.limitsProcessors() ? STEP_BYTES_BESIDE_READS : bytes;
-            for (int done = 0; done < bytes; done += step) {
-                ByteBuffer slice = content.slice(content.position() + done, Math.min(step, bytes - done));
-                crc.update(slice.duplicate());
-                if (withMd5) {
-                    digest.update(slice.duplicate());
-                }
-                target.write(slice, position + done);
-                turn.offerProcessor();
+        for (int done = 0; done < bytes; done += STEP_BYTES) {
+            slot.pass(stop);
+            int step = Math.min(STEP_BYTES, bytes - done);
+            ByteBuffer slice = content.slice(content.position() + done, step);
+            crc.update(slice.duplicate());
+            if (withMd5) {
+                digest.update(slice.duplicate());
             }
+            target.write(slice, position + done);
+            claim.written(step);
+            copy.onMoved(step);
         }
-        claim.written(bytes);
-        copy.onMoved(bytes);
         unsyncedBytes += bytes;
         if (unsyncedBytes >= BYTES_PER_SYNC) {
             unsyncedBytes = 0;

@@ -150,7 +150,7 @@ final class PartitionDownload implements Download {
     private void findMissing() throws IOException, StoppedException {
         stop.throwIfStopped();
         directory.prepare(manifest);
-        CachedFiles cached = new CachedFiles(downloader, copy, stop, meter, isMd5Later);
+        CachedFiles cached = new CachedFiles(downloader, copy, slot, stop, meter, isMd5Later);
         for (SstFile file : manifest.files()) {
             if (directory.isVerified(file)) {
                 meter.onPresent(file);

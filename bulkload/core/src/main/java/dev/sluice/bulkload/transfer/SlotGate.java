@@ -8,6 +8,6 @@ public interface SlotGate {
     /** For transfers that need no slot. */
     SlotGate OPEN = stop -> {};
 
-    /** Called before bytes are moved. Blocks until the transfer has a slot. */
+    /** Called before bytes are moved. Blocks until the transfer has a slot, and may use the CPU. */
     void pass(StopSignal stop) throws StoppedException;
 }

@@ -2,7 +2,6 @@ package dev.sluice.bulkload.transfer;
 
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
-import dev.sluice.bulkload.work.Turns;
 import dev.sluice.common.time.Clock;
 
 /**
@@ -23,7 +22,6 @@ public final class TransferThrottle {
     private double tokens;
     private long refilledAtMs;
     private long passedBytes;
-    private volatile Turns turns = Turns.ANY_TIME;
 
     /** Creates a throttle with the given rate; 0 means unlimited. */
     public TransferThrottle(long bytesPerSecondMax, Clock clock) {
@@ -89,26 +87,6 @@ public final class TransferThrottle {
             onWaiting.run();
             stop.sleep(Math.min(waitMs, NAP_MS_MAX));
         }
-    }
-
-    /** Sets the scheduler that paces the hashing, writing and verification of transferred data. */
-    public void setTurns(Turns turns) {
-        this.turns = turns;
-    }
-
-    /** How many CPUs loads may use now. */
-    public int processorsMax() {
-        return turns.count();
-    }
-
-    /** True while loads share the CPUs with client reads. */
-    boolean limitsProcessors() {
-        return turns.isLimited();
-    }
-
-    /** Blocks until this thread may hash, write or verify data. */
-    public Turns.Turn takeTurn(StopSignal stop) throws StoppedException {
-        return turns.take(stop);
     }
 
     private void refill() {

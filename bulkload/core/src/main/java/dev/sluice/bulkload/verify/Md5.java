@@ -14,7 +14,7 @@ import java.util.zip.Checksum;
 
 /** Computes the MD5 of a file in the format used by manifests. */
 public final class Md5 {
-    private static final int BUFFER_BYTES = 1024 * 1024;
+    private static final int BUFFER_BYTES = 256 * 1024;
 
     private Md5() {}
 

@@ -6,7 +6,6 @@ import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
-import dev.sluice.bulkload.work.Turns;
 import dev.sluice.common.file.FileSystem;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -26,16 +25,9 @@ public final class PartitionVerifier {
     private static final long RANGE_BYTES_MAX = 64L << 20;
 
     private final FileSystem files;
-    private final Turns turns;
 
     public PartitionVerifier(FileSystem files) {
-        this(files, Turns.ANY_TIME);
-    }
-
-    /** Creates a verifier that takes one CPU turn per file. */
-    public PartitionVerifier(FileSystem files, Turns turns) {
         this.files = files;
-        this.turns = turns;
     }
 
     /**
@@ -59,11 +51,13 @@ public final class PartitionVerifier {
                 long bytesSoFar = bytesDone;
                 long rowsSoFar = rowsDone;
                 SstInspector.Result result;
-                try (Turns.Turn turn = turns.take(stop)) {
-                    result = SstInspector.inspect(file, path, request, stop, rows -> {
-                        listener.accept(new VerifyProgress(filesSoFar, bytesSoFar, rowsSoFar + rows));
-                        turn.offerProcessor();
-                    });
+                try {
+                    result = SstInspector.inspect(
+                            file,
+                            path,
+                            request,
+                            stop,
+                            rows -> listener.accept(new VerifyProgress(filesSoFar, bytesSoFar, rowsSoFar + rows)));
                 } catch (SourceException e) {
                     throw blame(e, file, path, stop);
                 }

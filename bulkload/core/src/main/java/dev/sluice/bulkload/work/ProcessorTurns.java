@@ -7,6 +7,8 @@ import java.util.concurrent.TimeUnit;
 /**
  * Limits how many load threads do CPU-intensive work at once, to keep a core free for clients. Low priority alone is not enough: a thread
  * woken on a busy core waits for milliseconds. Thread-safe.
+ *
+ * <p>Sluice itself does not use this class. It remains because it is part of the released API.
  */
 public final class ProcessorTurns implements Turns {
     /** Maximum wait, counted from the request or the last grant if earlier. A holder's disk may hang, which must not block other loads. */

@@ -9,8 +9,23 @@ import java.util.concurrent.TimeUnit;
 
 /** A one-shot cancellation signal. Thread-safe. */
 public final class StopSignal {
-    private final CountDownLatch stopped = new CountDownLatch(1);
-    private final Map<Object, Runnable> listeners = new LinkedHashMap<>();
+    private final CountDownLatch stopped;
+    private final Map<Object, Runnable> listeners;
+    private final Runnable pause;
+
+    public StopSignal() {
+        this(new CountDownLatch(1), new LinkedHashMap<>(), () -> {});
+    }
+
+    private StopSignal(CountDownLatch stopped, Map<Object, Runnable> listeners, Runnable pause) {
+        this.stopped = stopped;
+        this.listeners = listeners;
+        this.pause = pause;
+    }
+
+    StopSignal pausingWith(Runnable other) {
+        return new StopSignal(stopped, listeners, other);
+    }
 
     /** Requests cancellation, and runs the registered listeners in the calling thread. */
     public void stop() {
@@ -28,6 +43,7 @@ public final class StopSignal {
     }
 
     public void throwIfStopped() throws StoppedException {
+        pause.run();
         if (isStopped()) {
             throw new StoppedException();
         }

@@ -216,7 +216,7 @@ final class PatchedLayersTest {
                     FileSystem.File file = new LocalFileSystem().openForRead(path)) {
                 reader.open(path.toString());
                 reader.verifyChecksum();
-                assertThat(StoredEntityFilter.hidesRow(path)).isFalse();
+                assertThat(StoredEntityFilter.hidesRow(path, () -> {})).isFalse();
                 assertFile(reader, TableMetadata.firstExpiry(file), expected);
                 blocks += reader.getTableProperties().getNumDataBlocks();
             }

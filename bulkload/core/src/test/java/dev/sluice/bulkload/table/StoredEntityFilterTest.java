@@ -77,7 +77,7 @@ final class StoredEntityFilterTest {
     private static void assertFiltered(List<Path> files) throws Exception {
         assertThat(files).hasSize(1);
         StoredEntityFilter filter = StoredEntityFilter.read(files.get(0)).orElseThrow();
-        assertThat(StoredEntityFilter.hidesRow(files.get(0))).isFalse();
+        assertThat(StoredEntityFilter.hidesRow(files.get(0), () -> {})).isFalse();
         assertThat(IntStream.range(0, 5_000)
                         .mapToObj(i -> key(4 * i + 3))
                         .filter(key -> filter.covers(key, key.length))

@@ -15,8 +15,6 @@ import dev.sluice.bulkload.store.PatientStore;
 import dev.sluice.bulkload.store.testing.InMemoryBlockStore;
 import dev.sluice.bulkload.store.testing.StoreFault;
 import dev.sluice.bulkload.transfer.testing.DownloadOptionsBuilder;
-import dev.sluice.bulkload.work.StopSignal;
-import dev.sluice.bulkload.work.Turns;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.file.DiskSpaceReservations;
 import dev.sluice.common.file.LocalFileSystem;
@@ -124,35 +122,24 @@ class DownloaderTest {
     }
 
     @Test
-    void besideReadsAFileIsWrittenInShortSteps() throws Exception {
+    void aFilePassesTheGateInShortSteps() throws Exception {
         downloader.close();
         downloader = new Downloader(files, path -> ledger, throttle, new SystemClock(), DownloadOptions.DEFAULTS);
-        AtomicInteger offers = new AtomicInteger();
-        throttle.setTurns(new Turns() {
-            @Override
-            public int count() {
-                return 1;
-            }
+        AtomicInteger passes = new AtomicInteger();
+        byte[] content = storeFile("1.sst", 4 << 20);
 
-            @Override
-            public Turn take(StopSignal stop) {
-                return new Turn() {
-                    @Override
-                    public void offerProcessor() {
-                        offers.incrementAndGet();
-                    }
+        Download download = downloader.start(
+                new PartitionSource(store, "p"),
+                manifest(),
+                Relay.NONE,
+                new StagedCopy(files, manifest(), directory()),
+                false,
+                stop -> passes.incrementAndGet(),
+                heard::add);
 
-                    @Override
-                    public void close() {}
-                };
-            }
-        });
-        byte[] content = storeFile("1.sst", FILE_BYTES);
-
-        assertThat(run()).isInstanceOf(DownloadOutcome.Complete.class);
-
-        assertThat(staged("1.sst")).hasBinaryContent(content);
-        assertThat(offers).hasValueGreaterThan(FILE_BYTES / (32 * 1024));
+        assertThat(download.outcome().get(60, TimeUnit.SECONDS)).isInstanceOf(DownloadOutcome.Complete.class);
+        assertThat(Files.readAllBytes(staged("1.sst"))).isEqualTo(content);
+        assertThat(passes).hasValueGreaterThanOrEqualTo(content.length / (256 * 1024));
     }
 
     @Test

@@ -87,12 +87,12 @@ public final class FileVerifier {
         }
     }
 
-    /** Compares the stored filter of a live file with its rows. Only a load without row checks can have accepted a wrong filter. */
-    boolean hasWrongEntityFilter(Path file) {
+    /** Compares the stored filter of a live file with its rows, without the database. Only a load without row checks can have accepted a wrong filter. */
+    boolean hasWrongEntityFilter(Path file, Runnable pause) {
         try {
             if (!file.toString().endsWith(TABLE_SUFFIX)
                     || !directory.equals(file.getParent())
-                    || !StoredEntityFilter.hidesRow(file)) {
+                    || !StoredEntityFilter.hidesRow(file, pause)) {
                 return false;
             }
             LOG.error(

@@ -197,12 +197,17 @@ public final class RocksMaintenance implements EngineMaintenance {
     }
 
     @Override
-    public void verify(Path file) {
+    public void verify(Path file, Runnable pause) {
+        FileVerifier verifier;
         try (Pin<Parts> pin = parts.pin()) {
-            pin.get().verifier().verify(file);
-            if (pin.get().verifier().hasWrongEntityFilter(file)) {
-                disableEntityFilters(pin.get().database(), file);
-            }
+            verifier = pin.get().verifier();
+            verifier.verify(file);
+        }
+        if (!verifier.hasWrongEntityFilter(file, pause)) {
+            return;
+        }
+        try (Pin<Parts> pin = parts.pin()) {
+            disableEntityFilters(pin.get().database(), file);
         } catch (RocksDBException e) {
             throw parts.failure("the entity filters cannot be disabled", e);
         }

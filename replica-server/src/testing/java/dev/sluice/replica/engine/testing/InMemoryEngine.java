@@ -445,7 +445,7 @@ final class InMemoryEngine
     }
 
     @Override
-    public synchronized void verify(Path file) {
+    public synchronized void verify(Path file, Runnable pause) {
         requireOpen();
         requireIntact();
     }

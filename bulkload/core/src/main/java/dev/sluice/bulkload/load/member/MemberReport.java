@@ -57,6 +57,8 @@ public record MemberReport(
             message += " (" + load.failures().hint() + ")";
         } else if (fetching && !node.stallReason().isEmpty()) {
             message = node.stallReason();
+        } else if (node.lacksCpu() && (fetching || state instanceof StagingInProgress.Verifying)) {
+            message += " (throttled by the CPU budget, to keep clients fast)";
         } else if (fetching && !node.throttled().isEmpty()) {
             message += " (" + node.throttled() + ")";
         }

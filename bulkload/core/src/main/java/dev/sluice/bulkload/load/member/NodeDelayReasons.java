@@ -8,9 +8,11 @@ package dev.sluice.bulkload.load.member;
  * @param crashes consecutive server crashes during loads; two or more reduce the number of slots
  * @param throttled why the node's transfers are throttled; empty if they are not
  * @param stallReason why this replica's download moves no bytes; empty if it does
+ * @param lacksCpu the node's CPU budget slows this replica's download or verification
  */
-public record NodeDelayReasons(int waitBefore, String obstacle, int crashes, String throttled, String stallReason) {
-    public static final NodeDelayReasons NONE = new NodeDelayReasons(0, "", 0, "", "");
+public record NodeDelayReasons(
+        int waitBefore, String obstacle, int crashes, String throttled, String stallReason, boolean lacksCpu) {
+    public static final NodeDelayReasons NONE = new NodeDelayReasons(0, "", 0, "", "", false);
 
     String ofWaiting() {
         String fewer =

@@ -1,0 +1,14 @@
+package dev.sluice.bulkload.work;
+
+import dev.sluice.common.Internal;
+
+/** Slows work down at the points where it can be stopped. */
+@Internal
+public final class PacedSignal {
+    private PacedSignal() {}
+
+    /** Returns a view of the signal whose {@link StopSignal#throwIfStopped} first runs {@code pause}. */
+    public static StopSignal of(StopSignal signal, Runnable pause) {
+        return signal.pausingWith(pause);
+    }
+}

@@ -1,0 +1,136 @@
+package dev.sluice.replica.throttle;
+
+import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.common.time.Clock;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * A server's CPU time for work that can wait. Work pays for each slice after it has run, and then waits until the budget has earned that
+ * time. The limit starts at a minimum, grows while work waits, and is halved while clients suffer. Thread-safe.
+ */
+public final class CpuBudget {
+    /** A tenth of the CPUs grows to all of them in 25 ticks. */
+    private static final double GROWTH_PER_TICK = 1.1;
+    /** Work that woke up this late may catch up. */
+    private static final long SLACK_NANOS = 10_000_000;
+
+    private static final long THROTTLED_NANOS = 1_000_000_000;
+
+    private final Processors processors;
+    private final Clock clock;
+    private final List<Account> accounts;
+    /** In CPUs; 0 means unlimited. */
+    private double limit;
+
+    private long tickedAtNanos;
+    private long totalNanos;
+
+    /** The kinds of work, most important first. Each is guaranteed a part of the limit, and may use what the others leave. */
+    public enum Work {
+        LOAD(0.7),
+        APP_CHECKPOINT(0.1),
+        /** Scans for entity filters and for expired rows. */
+        SCAN(0.1),
+        SCRUB(0.1);
+
+        private final double guaranteedPart;
+
+        Work(double guaranteedPart) {
+            this.guaranteedPart = guaranteedPart;
+        }
+    }
+
+    private final class Account {
+        final Work work;
+        double cpus;
+        long usedNanos;
+        long paidUntilNanos = clock.nowNanos();
+        long throttledUntilNanos = paidUntilNanos;
+
+        Account(Work work) {
+            this.work = work;
+        }
+    }
+
+    /** Creates a budget without a limit. */
+    public CpuBudget(Processors processors, Clock clock) {
+        this.processors = processors;
+        this.clock = clock;
+        this.tickedAtNanos = clock.nowNanos();
+        this.accounts = Stream.of(Work.values()).map(Account::new).toList();
+    }
+
+    /** Starts to measure a task. Its waits end at the signal. */
+    public Pacer begin(Work work, StopSignal stop) {
+        return new Pacer(nanos -> charge(work, nanos), processors, clock, stop);
+    }
+
+    /** How long a task that has just paid should wait. Tasks that follow this advice are served in turn. */
+    public synchronized long delayMs(Work work) {
+        return Math.max(0, accounts.get(work.ordinal()).paidUntilNanos - clock.nowNanos()) / 1_000_000;
+    }
+
+    /** Whether such work had to wait within the last second. */
+    public synchronized boolean isThrottled(Work work) {
+        return limit > 0 && accounts.get(work.ordinal()).throttledUntilNanos > clock.nowNanos();
+    }
+
+    /** The limit in CPUs; 0 means unlimited. */
+    public synchronized double limit() {
+        return limit;
+    }
+
+    synchronized long totalNanos() {
+        return totalNanos;
+    }
+
+    private synchronized long charge(Work work, long cpuNanos) {
+        Account account = accounts.get(work.ordinal());
+        account.usedNanos += cpuNanos;
+        totalNanos += cpuNanos;
+        if (limit == 0) {
+            return 0;
+        }
+        account.paidUntilNanos = Math.max(account.paidUntilNanos, clock.nowNanos() - cpuNanos - SLACK_NANOS)
+                + (long) (cpuNanos / account.cpus);
+        long delayMs = delayMs(work);
+        if (delayMs > 0) {
+            account.throttledUntilNanos = account.paidUntilNanos + THROTTLED_NANOS;
+        }
+        return delayMs;
+    }
+
+    /** Removes the limit, and forgives all debts. Takes the place of a tick. */
+    synchronized void lift() {
+        limit = 0;
+        tickedAtNanos = clock.nowNanos();
+        for (Account account : accounts) {
+            account.paidUntilNanos = tickedAtNanos;
+            account.usedNanos = 0;
+        }
+    }
+
+    /** Adjusts the limit within the given CPUs, and divides it by the use since the previous tick. */
+    synchronized void onTick(boolean clientsSuffer, double cpusMin, double cpusMax) {
+        // An unused limit shrinks too, or the next load would begin with a burst.
+        boolean isUsedUp = Stream.of(Work.values()).anyMatch(this::isThrottled);
+        double wanted = clientsSuffer ? limit / 2 : isUsedUp ? limit * GROWTH_PER_TICK : limit / GROWTH_PER_TICK;
+        limit = Math.min(cpusMax, Math.max(cpusMin, wanted));
+
+        double elapsedNanos = (double) Math.max(1, clock.nowNanos() - tickedAtNanos);
+        for (Account account : accounts) {
+            double left = limit;
+            for (Account other : accounts) {
+                double used = other.usedNanos / elapsedNanos;
+                int order = other.work.compareTo(account.work);
+                if (order != 0) {
+                    left -= order < 0 ? used : Math.min(used, other.work.guaranteedPart * limit);
+                }
+            }
+            account.cpus = Math.max(left, account.work.guaranteedPart * limit);
+        }
+        accounts.forEach(account -> account.usedNanos = 0);
+        tickedAtNanos = clock.nowNanos();
+    }
+}

@@ -1,0 +1,76 @@
+package dev.sluice.replica.throttle;
+
+import dev.sluice.bulkload.work.PacedSignal;
+import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.common.time.Clock;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongUnaryOperator;
+
+/** Charges the CPU time of one task's threads to the {@link CpuBudget}. Thread-safe. */
+public final class Pacer implements AutoCloseable {
+    /** About the longest that a read waits for a CPU which the task occupies. */
+    static final long SLICE_NANOS = 500_000;
+    /** Well below the 2 s after which a relay, the most impatient observer, gives up. Later pauses pay the rest of a debt. */
+    static final long PAUSE_MS_MAX = 500;
+
+    private final LongUnaryOperator charge;
+    private final Processors processors;
+    private final Clock clock;
+    private final StopSignal stop;
+    private final Map<Thread, Slice> slices = new ConcurrentHashMap<>();
+    private volatile boolean isExempt;
+
+    private record Slice(long beganAtNanos, long cpuNanosBefore) {}
+
+    /** @param charge takes CPU nanoseconds, and returns the milliseconds to wait */
+    Pacer(LongUnaryOperator charge, Processors processors, Clock clock, StopSignal stop) {
+        this.charge = charge;
+        this.processors = processors;
+        this.clock = clock;
+        this.stop = stop;
+        pause();
+    }
+
+    /** The task's signal, which pauses wherever the task checks it. */
+    public StopSignal signal() {
+        return PacedSignal.of(stop, this::pause);
+    }
+
+    /** Takes the rest of the task out of the budget. */
+    public void exempt() {
+        isExempt = true;
+    }
+
+    public boolean isExempt() {
+        return isExempt;
+    }
+
+    /** Pays and waits if the calling thread has used up its slice. A thread counts from its first call. Hold no lock. */
+    public void pause() {
+        Slice slice = slices.get(Thread.currentThread());
+        if (isExempt || (slice != null && clock.nowNanos() - slice.beganAtNanos < SLICE_NANOS)) {
+            return;
+        }
+        long cpuNanos = processors.threadCpuNanos();
+        long waitMs = slice == null ? 0 : charge.applyAsLong(cpuNanos - slice.cpuNanosBefore);
+        try {
+            if (waitMs > 0) {
+                processors.sleep(stop, Math.min(waitMs, PAUSE_MS_MAX));
+            }
+        } catch (StoppedException e) {
+            exempt(); // the task sees the signal itself, and must not be delayed until then
+        }
+        slices.put(Thread.currentThread(), new Slice(clock.nowNanos(), cpuNanos));
+    }
+
+    /** Pays for the calling thread's last slice, without waiting. Only tasks that never pause, or are very short, need this. */
+    @Override
+    public void close() {
+        Slice slice = slices.remove(Thread.currentThread());
+        if (slice != null && !isExempt) {
+            var unused = charge.applyAsLong(processors.threadCpuNanos() - slice.cpuNanosBefore);
+        }
+    }
+}

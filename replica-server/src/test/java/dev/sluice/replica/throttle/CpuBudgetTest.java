@@ -1,0 +1,208 @@
+package dev.sluice.replica.throttle;
+
+import static dev.sluice.replica.throttle.CpuBudget.Work.APP_CHECKPOINT;
+import static dev.sluice.replica.throttle.CpuBudget.Work.LOAD;
+import static dev.sluice.replica.throttle.CpuBudget.Work.SCAN;
+import static dev.sluice.replica.throttle.CpuBudget.Work.SCRUB;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.withinPercentage;
+
+import dev.sluice.bulkload.transfer.GroupRelay;
+import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.common.config.Config;
+import dev.sluice.common.time.testing.VirtualTime;
+import dev.sluice.replica.ReplicaOptions;
+import dev.sluice.replica.throttle.CpuBudget.Work;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Runs threads that always have work on a simulated server, and counts the CPU time that they get. */
+class CpuBudgetTest {
+    @ParameterizedTest
+    @EnumSource
+    void withoutClientsNothingWaits(Work work) {
+        Server server = new Server(8).run(work, 8);
+        server.hasClients = false;
+
+        assertThat(server.measure().cpus(work)).isEqualTo(8);
+        assertThat(server.throttle.cpu().isThrottled(work)).isFalse();
+    }
+
+    @Test
+    void withoutAdaptiveThrottlingNothingWaits() {
+        Server server = new Server(8, Map.of("replication.transfer_throttle_adaptive", "false")).run(LOAD, 8);
+
+        assertThat(server.measure().cpus(LOAD)).isEqualTo(8);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 8, 64})
+    void anyWorkGetsATenthWhileClientsSuffer(int cpus) {
+        for (Work work : Work.values()) {
+            Server server = new Server(cpus).run(work, Math.max(4, cpus / 2));
+
+            assertThat(server.measure().cpus(work)).isCloseTo(cpus / 10.0, withinPercentage(2));
+            assertThat(server.throttle.cpu().isThrottled(work)).isTrue();
+        }
+    }
+
+    @Test
+    void loadsComeFirstAndNothingStarves() {
+        Server server = new Server(10)
+                .run(LOAD, 4)
+                .run(APP_CHECKPOINT, 16)
+                .run(SCAN, 40)
+                .run(SCRUB, 1)
+                .measure();
+
+        assertThat(server.cpus(LOAD)).isCloseTo(0.7, withinPercentage(5));
+        assertThat(new Work[] {APP_CHECKPOINT, SCAN, SCRUB})
+                .allSatisfy(work -> assertThat(server.cpus(work)).isCloseTo(0.1, withinPercentage(10)));
+    }
+
+    @Test
+    void otherWorkUsesWhatALoadLeaves() {
+        Server server = new Server(64).run(LOAD, 1).run(SCAN, 12).measure();
+
+        assertThat(server.cpus(LOAD)).isEqualTo(1);
+        assertThat(server.cpus(SCAN)).isCloseTo(5.4, withinPercentage(2));
+    }
+
+    @Test
+    void theBudgetGrowsWhileClientsAreFastAndShrinksWithinASecond() {
+        Server server = new Server(8).run(LOAD, 8);
+        server.waitMicros = 20;
+        assertThat(server.measure().cpus(LOAD)).isCloseTo(7, withinPercentage(2));
+
+        server.waitMicros = 500;
+        server.time.advance(1_000);
+        assertThat(server.throttle.cpu().limit()).isEqualTo(0.8);
+    }
+
+    @Test
+    void readsThatALongVerificationSlowsDoNotBecomeTheBaseline() {
+        Server server = new Server(8);
+        server.waitMicros = 0;
+        server.measure().run(LOAD, 8).readMicros = 3_000;
+        server.time.advance(120_000);
+
+        assertThat(server.measure().cpus(LOAD)).isCloseTo(0.8, withinPercentage(2));
+    }
+
+    @Test
+    void anOperatorCanFavorLoads() {
+        Server tolerant = new Server(8, Map.of("replication.transfer_throttle_read_p99_percent", "1000"));
+        Server floored = new Server(8, Map.of("replication.transfer_throttle_floor_bytes_per_second", "64M"));
+
+        assertThat(tolerant.run(LOAD, 8).measure().cpus(LOAD)).isCloseTo(7, withinPercentage(2));
+        assertThat(floored.run(LOAD, 8).measure().cpus(LOAD)).isCloseTo(4, withinPercentage(2));
+    }
+
+    @Test
+    void evenAHugeDebtLooksLikeNoHangAndDelaysNoCancel() throws StoppedException {
+        Server server = new Server(2).measure();
+        StopSignal stop = new StopSignal();
+        StopSignal paced = server.throttle.cpu().begin(LOAD, stop).signal();
+        server.threadNanos += TimeUnit.MINUTES.toNanos(1);
+        server.time.advance(1);
+        paced.throwIfStopped();
+        assertThat(server.sleptMs).isBetween(1L, GroupRelay.TIMEOUT_MS / 2L);
+
+        server.sleptMs = 0;
+        server.time.advance(1);
+        stop.stop();
+        assertThatThrownBy(paced::throwIfStopped).isInstanceOf(StoppedException.class);
+        assertThat(server.sleptMs).isZero();
+    }
+
+    /** By default, its clients wait for CPUs. */
+    private static final class Server implements Processors {
+        private static final long MEASURED_MS = 4_000;
+
+        final VirtualTime time = new VirtualTime();
+        final NodeThrottle throttle;
+        final int count;
+        final long[] usedMs = new long[Work.values().length];
+        boolean hasClients = true;
+        long waitMicros = 500;
+        long readMicros = 1_000;
+        long requests;
+        long threadNanos;
+        long sleptMs;
+
+        Server(int count) {
+            this(count, Map.of());
+        }
+
+        Server(int count, Map<String, String> options) {
+            this.count = count;
+            throttle = new NodeThrottle(Config.of(ReplicaOptions.schema(), options), time, this);
+            throttle.start(time, () -> requests);
+            time.execute(this::read);
+        }
+
+        private void read() {
+            if (hasClients) {
+                requests++;
+                throttle.reads().record(readMicros, TimeUnit.MICROSECONDS);
+                time.schedule(10, this::read);
+            }
+        }
+
+        Server run(Work work, int threads) {
+            threadNanos = 0;
+            for (int i = 0; i < threads; i++) {
+                Pacer pacer = throttle.cpu().begin(work, new StopSignal());
+                time.schedule(1, () -> endSlice(work, pacer, 1));
+            }
+            return this;
+        }
+
+        private void endSlice(Work work, Pacer pacer, long threadMs) {
+            usedMs[work.ordinal()]++;
+            threadNanos = TimeUnit.MILLISECONDS.toNanos(threadMs);
+            sleptMs = 0;
+            pacer.pause();
+            time.schedule(sleptMs + 1, () -> endSlice(work, pacer, threadMs + 1));
+        }
+
+        Server measure() {
+            time.advance(6_000);
+            Arrays.fill(usedMs, 0);
+            time.advance(MEASURED_MS);
+            return this;
+        }
+
+        double cpus(Work work) {
+            return (double) usedMs[work.ordinal()] / MEASURED_MS;
+        }
+
+        @Override
+        public int count() {
+            return count;
+        }
+
+        @Override
+        public long threadCpuNanos() {
+            return threadNanos;
+        }
+
+        @Override
+        public long networkWaitMicros() {
+            return waitMicros;
+        }
+
+        @Override
+        public void sleep(StopSignal stop, long ms) throws StoppedException {
+            stop.throwIfStopped();
+            sleptMs += ms;
+        }
+    }
+}
