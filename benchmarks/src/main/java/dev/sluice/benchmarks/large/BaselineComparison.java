@@ -102,8 +102,8 @@ final class BaselineComparison {
         theirs.loadTable(export, Entities.APP);
         ours.restartWithCache(theirs.shrinkCache());
         bench.progress("killing a job of %,d pipelines of %d reads", KilledJob.PIPELINES, KilledJob.READS);
-        double own = new KilledJob(ours, data).run();
-        double other = new KilledJob(theirs, data).run();
+        double own = new KilledJob(bench, ours, data).run();
+        double other = new KilledJob(bench, theirs, data).run();
         bench.report(own / other, "killed job, replica server's CPU time ÷ baseline (%.2f s and %.2f s)", own, other);
     }
 

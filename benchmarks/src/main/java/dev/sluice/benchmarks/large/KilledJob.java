@@ -10,6 +10,7 @@ import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.LongPredicate;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.Pipeline;
 
@@ -17,16 +18,24 @@ import redis.clients.jedis.Pipeline;
 final class KilledJob {
     static final int PIPELINES = 2_000;
     static final int READS = 100;
-    private static final int WARM_UP_PIPELINES = 1_000;
+    private static final int WARM_UP_PIPELINES = 300;
     private static final int TIMEOUT_MS = 60_000;
 
+    private static final int POLL_MS = 500;
+    private static final int WAIT_MS_MAX = 600_000;
+
+    /** The gateway may open or close a few files of its own. */
+    private static final int OTHER_FILES = 5;
+
+    private final Workbench bench;
     private final LargeCluster cluster;
     private final RealisticTable data;
     private final int port;
     private final SplittableRandom random = new SplittableRandom(5);
 
     /** Starts the cluster's gateway, and warms it up. */
-    KilledJob(LargeCluster cluster, RealisticTable data) throws IOException, StoppedException {
+    KilledJob(Workbench bench, LargeCluster cluster, RealisticTable data) throws IOException, StoppedException {
+        this.bench = bench;
         this.cluster = cluster;
         this.data = data;
         this.port = cluster.startGateway();
@@ -44,12 +53,14 @@ final class KilledJob {
     double run() throws IOException, StoppedException {
         List<Socket> connections = new ArrayList<>();
         List<byte[]> pipelines = new ArrayList<>();
+        long idleFiles = cluster.gatewayFiles();
         double before;
         try {
             for (int i = 0; i < PIPELINES; i++) {
                 connections.add(new Socket(InetAddress.getLoopbackAddress(), port));
                 pipelines.add(("HGETALL " + String.join("\r\nHGETALL ", randomKeys()) + "\r\n").getBytes(US_ASCII));
             }
+            awaitGateway("accept", files -> files >= idleFiles + PIPELINES - OTHER_FILES);
             before = cpuWhenIdle();
             for (int i = 0; i < PIPELINES; i++) {
                 connections.get(i).getOutputStream().write(pipelines.get(i));
@@ -59,7 +70,19 @@ final class KilledJob {
                 connection.close();
             }
         }
+        // On a busy machine, the server looks idle while the gateway still has pipelines.
+        awaitGateway("close", files -> files <= idleFiles + OTHER_FILES);
         return cpuWhenIdle() - before;
+    }
+
+    private void awaitGateway(String action, LongPredicate hasFiles) throws IOException, StoppedException {
+        for (long waitedMs = 0; !hasFiles.test(cluster.gatewayFiles()); waitedMs += POLL_MS) {
+            if (waitedMs > WAIT_MS_MAX) {
+                throw new IOException(
+                        "the gateway did not " + action + " the job's connections within " + WAIT_MS_MAX + " ms");
+            }
+            bench.stop().sleep(POLL_MS);
+        }
     }
 
     private double cpuWhenIdle() throws StoppedException {

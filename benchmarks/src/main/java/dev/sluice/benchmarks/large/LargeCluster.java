@@ -260,6 +260,13 @@ final class LargeCluster implements AutoCloseable {
                 - threads.seconds("C Compiler").getSum();
     }
 
+    /** The gateway's open files, which include its connections. */
+    long gatewayFiles() throws IOException {
+        try (Stream<Path> files = Files.list(Path.of("/proc", Long.toString(servers.redisGatewayPid()), "fd"))) {
+            return files.count();
+        }
+    }
+
     double replicaCompilerSeconds() {
         pids().forEach(replicaThreads::sample);
         return replicaThreads.seconds("C Compiler").getSum();
