@@ -19,6 +19,7 @@ import dev.sluice.common.rpc.transport.RpcIo;
 import dev.sluice.common.security.AccessDenialLog;
 import dev.sluice.common.security.AccessRules;
 import dev.sluice.common.security.HandshakeFailures;
+import dev.sluice.common.security.InboundHandshakes;
 import dev.sluice.common.security.Tls;
 import dev.sluice.common.time.Clock;
 import dev.sluice.common.time.SystemClock;
@@ -68,7 +69,6 @@ public final class RedisGateway implements AutoCloseable {
     private static final int KEEPALIVE_SECONDS = 300;
     private static final int KEEPALIVE_PROBES = 3;
     private static final long FINISH_MS = 5_000;
-    private static final long HANDSHAKE_MS = 10_000;
 
     private final GatewaySecurity security;
     private final FlowControl flow;
@@ -240,6 +240,7 @@ public final class RedisGateway implements AutoCloseable {
                 .group(io.group())
                 .channel(io.serverSocketType())
                 .option(ChannelOption.SO_REUSEADDR, true)
+                .option(ChannelOption.RECVBUF_ALLOCATOR, InboundHandshakes.eagerAccepts())
                 .handler(new Acceptor(serve))
                 .bind(host, port)
                 .awaitUninterruptibly();
@@ -258,7 +259,7 @@ public final class RedisGateway implements AutoCloseable {
         keepAlive(channel);
         Tls tls = security.forClients();
         if (tls != null) {
-            channel.pipeline().addLast(tls.inbound().newGate(false, HANDSHAKE_MS, cause -> {
+            channel.pipeline().addLast(tls.inbound().newGate(false, InboundHandshakes.TIMEOUT_MS, cause -> {
                 // A load balancer's check closes the connection without a handshake.
                 if (!(cause instanceof ClosedChannelException)) {
                     tls.failures()

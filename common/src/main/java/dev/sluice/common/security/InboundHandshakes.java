@@ -5,6 +5,8 @@ import dev.sluice.common.security.ProviderChoice.HandshakeProvider;
 import dev.sluice.common.time.Clock;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
+import io.netty.channel.RecvByteBufAllocator;
+import io.netty.channel.ServerChannelRecvByteBufAllocator;
 import io.netty.handler.ssl.OpenSslEngine;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeTimeoutException;
@@ -18,8 +20,13 @@ import javax.net.ssl.SSLException;
 /** The queue, providers and threads that the handshakes of a port share. Thread-safe. */
 @Internal
 public final class InboundHandshakes {
+    /** Longer than most clients wait, because ending a slow handshake wastes its work, and a stalled one occupies nothing. */
+    public static final long TIMEOUT_MS = 10_000;
+
     /** Keeps the threads busy. On a network thread, 16 of BoringSSL's handshakes delay a request by about 5 ms. */
     static final int COMPUTING_MAX = Math.max(16, 2 * Tls.HANDSHAKE_THREADS);
+
+    private static final int ACCEPTS_PER_HANDSHAKE = 16;
 
     private final Supplier<ServerContexts> contexts;
     private final HandshakeQueue queue;
@@ -31,6 +38,14 @@ public final class InboundHandshakes {
         this.queue = new HandshakeQueue(COMPUTING_MAX, clock);
         this.choice = new ProviderChoice(asksForCertificates, clock);
         this.threads = threads;
+    }
+
+    /**
+     * Makes a listener accept many more connections in each pass of its thread than can start their handshakes. A storm would otherwise wait
+     * in the kernel's queue, which serves the oldest first.
+     */
+    public static RecvByteBufAllocator eagerAccepts() {
+        return new ServerChannelRecvByteBufAllocator().maxMessagesPerRead(ACCEPTS_PER_HANDSHAKE * COMPUTING_MAX);
     }
 
     /**

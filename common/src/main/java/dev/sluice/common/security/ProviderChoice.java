@@ -12,6 +12,9 @@ import dev.sluice.common.time.Clock;
 final class ProviderChoice {
     static final long TRIAL_PAUSE_MS = 60_000;
 
+    /** BoringSSL empties the queue quickly, which does not mean that the storm is over. */
+    static final long TRIAL_MS = 30_000;
+
     enum HandshakeProvider {
         BORING_SSL,
         /** BoringSSL, but the handshake fails unless the client presents a certificate. */
@@ -21,6 +24,7 @@ final class ProviderChoice {
 
     private final boolean asksForCertificates;
     private final Clock clock;
+    private volatile long trialUntilMs = Long.MIN_VALUE;
     private volatile long noTrialBeforeMs = Long.MIN_VALUE;
 
     ProviderChoice(boolean asksForCertificates, Clock clock) {
@@ -35,7 +39,11 @@ final class ProviderChoice {
         if (!asksForCertificates || hello.hasCommonKey()) {
             return HandshakeProvider.BORING_SSL;
         }
-        return isOverloaded && clock.nowMs() >= noTrialBeforeMs
+        long nowMs = clock.nowMs();
+        if (isOverloaded) {
+            trialUntilMs = nowMs + TRIAL_MS;
+        }
+        return nowMs < trialUntilMs && nowMs >= noTrialBeforeMs
                 ? HandshakeProvider.BORING_SSL_ON_TRIAL
                 : HandshakeProvider.JDK;
     }

@@ -98,7 +98,9 @@ final class InboundHandshakesTest {
         assertThat(completeInOverload(ed)).isEqualTo("ed by JDK");
         threads.advance(ProviderChoice.TRIAL_PAUSE_MS);
         assertThat(completeInOverload(ada)).isEqualTo("ada by BoringSSL");
+        assertThat(new Link(ada, false).complete()).isEqualTo("ada by BoringSSL");
 
+        threads.advance(ProviderChoice.TRIAL_MS);
         assertThat(new Link(ed, false).complete()).isEqualTo("ed by JDK");
         assertThat(completeInOverload(ed)).isEqualTo("ed by JDK");
     }

@@ -10,6 +10,7 @@ import dev.sluice.common.rpc.ServerIdentity;
 import dev.sluice.common.rpc.transport.ClusterCheck;
 import dev.sluice.common.rpc.transport.HelloHandshake;
 import dev.sluice.common.rpc.transport.RpcIo;
+import dev.sluice.common.security.InboundHandshakes;
 import dev.sluice.common.security.ServerTlsMode;
 import dev.sluice.common.security.Tls;
 import io.netty.bootstrap.ServerBootstrap;
@@ -110,6 +111,7 @@ public final class NettyRpcServer implements AutoCloseable {
                 .group(io.group())
                 .channel(io.serverSocketType())
                 .option(ChannelOption.SO_REUSEADDR, true)
+                .option(ChannelOption.RECVBUF_ALLOCATOR, InboundHandshakes.eagerAccepts())
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
                 .childOption(

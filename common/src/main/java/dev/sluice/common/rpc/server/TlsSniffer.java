@@ -1,6 +1,7 @@
 package dev.sluice.common.rpc.server;
 
 import dev.sluice.common.security.HandshakeFailures;
+import dev.sluice.common.security.InboundHandshakes;
 import dev.sluice.common.security.ServerTlsMode;
 import dev.sluice.common.security.Tls;
 import io.netty.buffer.ByteBuf;
@@ -21,20 +22,20 @@ final class TlsSniffer extends ByteToMessageDecoder {
 
     private final Tls tls;
     private final ServerTlsMode port;
-    private final int handshakeMsMax;
+    private final int silentMsMax;
     private @Nullable Future<?> silence;
 
-    TlsSniffer(Tls tls, ServerTlsMode port, int handshakeMsMax) {
+    TlsSniffer(Tls tls, ServerTlsMode port, int silentMsMax) {
         this.tls = tls;
         this.port = port;
-        this.handshakeMsMax = handshakeMsMax;
+        this.silentMsMax = silentMsMax;
     }
 
     /** A TLS client sends first and immediately, so idle connections time out if TLS is required. Plaintext clients may stay idle. */
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
         if (port.required()) {
-            silence = ctx.executor().schedule(() -> ctx.close(), handshakeMsMax, TimeUnit.MILLISECONDS);
+            silence = ctx.executor().schedule(() -> ctx.close(), silentMsMax, TimeUnit.MILLISECONDS);
         }
     }
 
@@ -53,7 +54,7 @@ final class TlsSniffer extends ByteToMessageDecoder {
             ChannelHandler gate = tls.inbound()
                     .newGate(
                             port.certificateRequired(),
-                            handshakeMsMax,
+                            InboundHandshakes.TIMEOUT_MS,
                             cause -> tls.failures().addIncoming(remote, local, HandshakeFailures.describe(cause)));
             ctx.pipeline().addAfter(ctx.name(), "certificate-expiry", new CertificateExpiryGuard(tls));
             ctx.pipeline().replace(this, "tls-gate", gate);
