@@ -352,6 +352,7 @@ struct GetScannerRequest {
     12: optional bool returnExpireTs;
     13: optional bool fullScan;
     14: optional bool onlyReturnCount;
+    100: optional bool returnProgress;   // Sluice's own; 0.8.0 ignores it
 }
 
 struct ScanRequest {
@@ -366,4 +367,7 @@ struct ScanResponse {
     5: i32 partitionIndex;
     6: string server = "";
     7: optional i32 kvCount;
+    // Only with returnProgress:
+    100: optional binary nextKey;    // the first stored key that is not examined yet; absent at the end
+    101: optional i32 deadRows;      // about how many deleted and expired rows the batch has passed
 }

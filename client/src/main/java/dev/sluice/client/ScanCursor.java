@@ -1,6 +1,7 @@
 package dev.sluice.client;
 
 import dev.sluice.common.ErrorCode;
+import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.rpc.DataRpcs;
 import dev.sluice.wire.Blob;
 import dev.sluice.wire.WireLong;
@@ -8,8 +9,10 @@ import dev.sluice.wire.data.GetScannerRequest;
 import dev.sluice.wire.data.KeyValue;
 import dev.sluice.wire.data.ScanRequest;
 import dev.sluice.wire.data.ScanResponse;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Scans one partition in batches, with one request in flight at a time. If the server loses the scan context (failover, restart or idle
@@ -28,6 +31,8 @@ final class ScanCursor {
     private long counted;
     private int losses;
     private boolean finished;
+    private byte @Nullable [] resumeKey;
+    private long deadRows;
 
     /**
      * @param opening the request that opens the scan; owned by this cursor, which advances its start key
@@ -45,7 +50,16 @@ final class ScanCursor {
         return finished;
     }
 
-    /** Returns the next batch, which is empty only at the end. */
+    /** See {@link BoundedPage}. Null unless the opening request asks for the progress. */
+    byte @Nullable [] resumeKey() {
+        return resumeKey;
+    }
+
+    long deadRows() {
+        return deadRows;
+    }
+
+    /** Returns the next batch, which is empty only at the end, or with a {@link #resumeKey}. */
     CompletableFuture<List<KeyValue>> next() {
         if (finished) {
             return CompletableFuture.completedFuture(List.of());
@@ -53,15 +67,16 @@ final class ScanCursor {
         return requestBatch().thenCompose(this::take);
     }
 
-    /** Returns the first batch, which is empty only if no row matches, and leaves no scan open. A secondary may answer a hedged view. */
+    /** Returns the first batch like {@link #next}, and leaves no scan open. A secondary may answer a hedged view. */
     CompletableFuture<List<KeyValue>> firstOnly() {
         if (calls.context().hedging() == null) {
             return nextAndClose();
         }
         return calls.read(DataRpcs.GET_SCANNER, opening.deepCopy(), target, this::described)
                 .thenCompose(reply -> {
+                    noteProgress(reply);
                     boolean isUsable = reply.getError() == StorageStatus.OK
-                            && (reply.getKvsSize() > 0 || reply.getContextId() < 0);
+                            && (reply.getKvsSize() > 0 || reply.getContextId() < 0 || resumeKey != null);
                     return isUsable ? CompletableFuture.completedFuture(reply.getKvs()) : nextAndClose();
                 });
     }
@@ -122,8 +137,19 @@ final class ScanCursor {
         } else {
             remember(reply);
         }
+        noteProgress(reply);
         // A batch is empty if the filters rejected every examined row.
-        return rows.isEmpty() && !finished ? next() : CompletableFuture.completedFuture(rows);
+        return rows.isEmpty() && !finished && resumeKey == null ? next() : CompletableFuture.completedFuture(rows);
+    }
+
+    /** Another snapshot must not continue within an entity, because a client may have moved its rows before that key. */
+    private void noteProgress(ScanResponse reply) {
+        deadRows += reply.getDeadRows();
+        byte[] next = reply.isSetNextKey() ? reply.getNextKey() : new byte[0];
+        if (StoredKey.isValid(next) && StoredKey.hashKeyLength(next) > 0) {
+            next = StoredKey.of(StoredKey.hashKey(next), new byte[0]);
+        }
+        resumeKey = Arrays.compareUnsigned(next, opening.getStartKey().bytes()) > 0 ? next : null;
     }
 
     private void remember(ScanResponse reply) {

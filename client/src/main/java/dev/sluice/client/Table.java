@@ -440,15 +440,23 @@ public final class Table {
      */
     public CompletableFuture<PartitionPage> partitionPage(
             int partitionIndex, byte @Nullable [] afterHashKey, ScanOptions options) {
-        GetScannerRequest opening = options.ofPartition();
-        if (afterHashKey != null) {
-            opening.setStartKey(Blob.of(StoredKey.after(StoredKey.of(afterHashKey, new byte[0]))));
+        byte[] from = afterHashKey == null ? null : StoredKey.after(StoredKey.of(afterHashKey, new byte[0]));
+        return page(partitionIndex, from, options.ofPartition())
+                .thenApply(page -> new PartitionPage(page.partitionCount(), page.rows()));
+    }
+
+    CompletableFuture<BoundedPage> page(int partitionIndex, byte @Nullable [] from, GetScannerRequest opening) {
+        if (from != null) {
+            opening.setStartKey(Blob.of(from));
         }
         return calls.onOneApp((bound, snapshot) -> {
-            CompletableFuture<List<Row>> rows = partitionIndex < 0 || partitionIndex >= snapshot.partitionCount()
-                    ? CompletableFuture.completedFuture(List.of())
-                    : RowScan.firstBatch(cursor(bound, partitionIndex, opening.deepCopy()));
-            return rows.thenApply(found -> new PartitionPage(snapshot.partitionCount(), found));
+            int partitions = snapshot.partitionCount();
+            if (partitionIndex < 0 || partitionIndex >= partitions) {
+                return CompletableFuture.completedFuture(new BoundedPage(partitions, List.of(), null, 0));
+            }
+            ScanCursor cursor = cursor(bound, partitionIndex, opening.deepCopy());
+            return RowScan.firstBatch(cursor)
+                    .thenApply(rows -> new BoundedPage(partitions, rows, cursor.resumeKey(), cursor.deadRows()));
         });
     }
 

@@ -53,6 +53,7 @@ import dev.sluice.replica.compaction.CompactionSlots;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.disk.DataDirectory;
 import dev.sluice.replica.disk.FileDescriptorBudget;
+import dev.sluice.replica.engine.EngineFactory;
 import dev.sluice.replica.engine.EngineMemory;
 import dev.sluice.replica.engine.EngineOptions;
 import dev.sluice.replica.engine.rocks.RocksEngineFactory;
@@ -78,6 +79,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -106,10 +108,17 @@ public final class ReplicaServer implements AutoCloseable {
     private final Metrics metrics = new Metrics();
     private @Nullable NodeStream stream;
     private boolean started;
+    private UnaryOperator<EngineFactory> engineDecorator = UnaryOperator.identity();
 
     /** Creates a server on the local file system. */
     public ReplicaServer(Config config) {
         this(config, new LocalFileSystem());
+    }
+
+    /** Creates a server whose engines a test observes. */
+    public ReplicaServer(Config config, UnaryOperator<EngineFactory> engineDecorator) {
+        this(config);
+        this.engineDecorator = engineDecorator;
     }
 
     /** Creates a server that refuses a data directory whose mount point has lost its disk. */
@@ -235,7 +244,7 @@ public final class ReplicaServer implements AutoCloseable {
                         control,
                         loops,
                         rpc,
-                        engines,
+                        engineDecorator.apply(engines),
                         diskThreads::openLog,
                         diskThreads.watches(),
                         loads,

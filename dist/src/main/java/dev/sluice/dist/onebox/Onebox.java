@@ -8,11 +8,13 @@ import dev.sluice.meta.MetaServer;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.replica.ReplicaOptions;
 import dev.sluice.replica.ReplicaServer;
+import dev.sluice.replica.engine.EngineFactory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 
 /**
  * Runs a complete cluster inside this process. Servers can be stopped and restarted individually, and keep their data in the layout's
@@ -58,7 +60,13 @@ public final class Onebox implements AutoCloseable {
 
     /** Starts the replica server with the given zero-based index. */
     public void startReplicaServer(int index) throws IOException {
-        ReplicaServer server = new ReplicaServer(configOf(ReplicaOptions.schema(), layout.replicaOptions(index)));
+        startReplicaServer(index, UnaryOperator.identity());
+    }
+
+    /** The same with engines that a test observes. */
+    public void startReplicaServer(int index, UnaryOperator<EngineFactory> engineDecorator) throws IOException {
+        ReplicaServer server =
+                new ReplicaServer(configOf(ReplicaOptions.schema(), layout.replicaOptions(index)), engineDecorator);
         server.start();
         replicaServers.put(index, server);
     }

@@ -1,14 +1,17 @@
 package dev.sluice.redis.command;
 
+import dev.sluice.client.BoundedPage;
 import dev.sluice.client.ClientException;
 import dev.sluice.client.Interest;
 import dev.sluice.client.Row;
 import dev.sluice.client.ScanOptions;
 import dev.sluice.common.ErrorCode;
+import dev.sluice.common.data.StoredKey;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -29,17 +32,17 @@ final class KeyScan {
      * The place after the last examined key.
      *
      * @param partitions the app's partition count, for which the rest is valid; 0 at the start of the app
-     * @param hashKey null at the start of the partition
+     * @param from the stored key at which to continue; null at the start of the partition
      */
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    record Position(String app, int partitions, int partition, byte @Nullable [] hashKey) implements Cursors.Position {
+    record Position(String app, int partitions, int partition, byte @Nullable [] from) implements Cursors.Position {
         static Position startOf(String app) {
             return new Position(app, 0, 0, null);
         }
 
         @Override
         public long bytes() {
-            return app.length() + (hashKey == null ? 0L : hashKey.length);
+            return app.length() + (from == null ? 0L : from.length);
         }
     }
 
@@ -54,9 +57,11 @@ final class KeyScan {
     private @Nullable Position position;
     private int examined;
     private long examinedBytes;
+    private long deadRowsLeft;
 
-    /** @param count how many keys to examine */
-    KeyScan(Keyspace keyspace, Glob pattern, @Nullable String type, int count) {
+    /** The page ends once it has examined {@code count} keys, or passed {@code deadRowsMax} deleted and expired rows. */
+    KeyScan(Keyspace keyspace, Glob pattern, @Nullable String type, int count, long deadRowsMax) {
+        deadRowsLeft = deadRowsMax;
         this.keyspace = keyspace;
         this.pattern = pattern;
         this.type = type;
@@ -101,7 +106,7 @@ final class KeyScan {
 
     private void proceed(CompletableFuture<KeyScan> done) {
         Position at = position;
-        if (at == null || examined >= count || examinedBytes >= EXAMINED_BYTES_MAX) {
+        if (at == null || examined >= count || examinedBytes >= EXAMINED_BYTES_MAX || deadRowsLeft <= 0) {
             done.complete(this);
             return;
         }
@@ -133,18 +138,21 @@ final class KeyScan {
 
     private CompletableFuture<Void> readBatch(Position at) {
         int rows = Math.min(ScanOptions.BATCH_ROWS_MAX, ROWS_PER_KEY * (count - examined));
-        return interest.limit(keyspace.table(at.app()))
-                .partitionPage(
+        return BoundedPage.read(
+                        interest.limit(keyspace.table(at.app())),
                         at.partition(),
-                        at.hashKey(),
+                        at.from(),
                         ScanOptions.all().keysOnly().batchRows(rows))
                 .thenAccept(page -> {
+                    deadRowsLeft -= page.deadRows();
                     int partitions = page.partitionCount();
                     if (at.partitions() != 0 && at.partitions() != partitions) {
                         // The name has moved to an app that distributes its keys differently.
                         position = Position.startOf(at.app());
                     } else if (!page.rows().isEmpty()) {
                         position = new Position(at.app(), partitions, at.partition(), examine(at.app(), page.rows()));
+                    } else if (page.resumeKey() != null) {
+                        position = new Position(at.app(), partitions, at.partition(), page.resumeKey());
                     } else if (at.partition() + 1 < partitions) {
                         position = new Position(at.app(), partitions, at.partition() + 1, null);
                     } else {
@@ -153,8 +161,8 @@ final class KeyScan {
                 });
     }
 
-    /** Folds rows into keys, and returns the last examined hash key. */
-    private byte @Nullable [] examine(String app, List<Row> rows) {
+    /** Folds rows into keys, and returns the stored key after the last examined one. */
+    private byte[] examine(String app, List<Row> rows) {
         byte[] last = null;
         for (Row row : rows) {
             if (examined < count && !Arrays.equals(row.hashKey(), last)) {
@@ -170,6 +178,6 @@ final class KeyScan {
                 }
             }
         }
-        return last;
+        return StoredKey.after(StoredKey.of(Objects.requireNonNull(last), new byte[0]));
     }
 }

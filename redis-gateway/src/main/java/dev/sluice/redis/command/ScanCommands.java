@@ -18,6 +18,7 @@ final class ScanCommands {
     private static final int COUNT_DEFAULT = 10;
     private static final int COUNT_MAX = 10_000;
     private static final int KEYS_MAX = 100_000;
+    private static final int DEAD_ROWS_MAX = 16_000;
 
     /** As in Valkey, a small hash is returned whole. */
     private static final int FIELDS_MIN = 128;
@@ -49,7 +50,7 @@ final class ScanCommands {
         Selection selection = selection(args, 2, false);
         KeyScan.Position from =
                 cursor == 0 ? KeyScan.Position.startOf("") : cursors.find(cursor, KeyScan.Position.class);
-        KeyScan scan = new KeyScan(keyspace, selection.pattern(), selection.type(), selection.count());
+        KeyScan scan = new KeyScan(keyspace, selection.pattern(), selection.type(), selection.count(), DEAD_ROWS_MAX);
         Supplier<KeyScan> page = reads.largeCall(interest -> scan.read(interest, from), KeyScan::bytes);
         return out -> {
             out.array(2);
@@ -59,7 +60,7 @@ final class ScanCommands {
     }
 
     Reply keys(Arguments args, Reads reads) {
-        KeyScan scan = new KeyScan(keyspace, new Glob(args.get(1)), null, KEYS_MAX + 1);
+        KeyScan scan = new KeyScan(keyspace, new Glob(args.get(1)), null, KEYS_MAX + 1, Long.MAX_VALUE);
         Supplier<KeyScan> page =
                 reads.largeCall(interest -> scan.read(interest, KeyScan.Position.startOf("")), KeyScan::bytes);
         return out -> {

@@ -115,7 +115,7 @@ record EntityEvaluation(EntityRows rows, TableValueCodec values, ExpiryRules rul
 
     /** Also deletes absent fields, which an older export may have. */
     private EntityOperationResult removeFields(EntityOperation operation, byte[] entity) {
-        if (isOnlyString(rows.first(entity), entity)) {
+        if (rows.get(entity) != null && isOnlyString(rows.first(entity), entity)) {
             return refused(EntityRefusal.WRONG_TYPE);
         }
         long removed = 0;

@@ -1,15 +1,19 @@
 package dev.sluice.replica.atomic;
 
+import static dev.sluice.replica.engine.EngineSnapshot.RangeCursor.copy;
+
 import dev.sluice.bulkload.rows.EntityTombstone;
 import dev.sluice.common.data.StoredKey;
+import dev.sluice.common.data.StoredValue;
 import dev.sluice.replica.engine.EngineSnapshot;
+import dev.sluice.replica.engine.EngineSnapshot.SkipLimit;
 import dev.sluice.replica.mutation.Change.RowChange;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +28,10 @@ final class EntityRows implements AutoCloseable {
     private final long wallMs;
     private final long bytesMax;
     private final List<RowChange> changes = new ArrayList<>();
+
+    /** By entity, a key before which it has no row. Otherwise each operation would pass all rows that the earlier ones have deleted. */
+    private final NavigableMap<byte[], byte[]> lowerBounds = new TreeMap<>(Arrays::compareUnsigned);
+
     private EngineSnapshot.@Nullable RangeCursor cursor;
     private long bytes;
 
@@ -61,14 +69,19 @@ final class EntityRows implements AutoCloseable {
     @Nullable
     Live first(byte[] from) {
         List<Live> found = new ArrayList<>(1);
-        visit(from, row -> !found.add(row));
+        visit(lowerBounds.getOrDefault(from, from), row -> !found.add(row));
+        if (!found.isEmpty() && Arrays.equals(from, EntityTombstone.entityOf(from))) {
+            lowerBounds.put(
+                    from,
+                    Arrays.copyOf(found.get(0).key(), Math.min(found.get(0).key().length, from.length + ROW_BYTES)));
+        }
         return found.isEmpty() ? null : found.get(0);
     }
 
     /** Passes the rows of an entity from this key on, until the visitor returns false. The visitor may change the row that it is given. */
     void visit(byte[] from, Predicate<Live> visitor) {
         if (cursor == null) {
-            cursor = snapshot.rangeCursor();
+            cursor = snapshot.rangeCursor(StoredValue.expiryNow(wallMs), SkipLimit.NONE);
         }
         EngineSnapshot.RangeCursor rows = cursor;
         byte[] end = StoredKey.after(EntityTombstone.entityOf(from));
@@ -94,6 +107,11 @@ final class EntityRows implements AutoCloseable {
         RowChange change = new RowChange(key, value, changes.isEmpty());
         changes.add(change);
         unapplied.put(key, change);
+        if (value != null) {
+            lowerBounds.computeIfPresent(
+                    EntityTombstone.entityOf(key),
+                    (entity, bound) -> Arrays.compareUnsigned(key, bound) < 0 ? key : bound);
+        }
     }
 
     /** Counts a row of this size against the limit. */
@@ -113,9 +131,5 @@ final class EntityRows implements AutoCloseable {
         if (cursor != null) {
             cursor.close();
         }
-    }
-
-    private static byte[] copy(ByteBuffer buffer) {
-        return Arrays.copyOfRange(buffer.array(), buffer.arrayOffset(), buffer.arrayOffset() + buffer.limit());
     }
 }

@@ -2,6 +2,7 @@ package dev.sluice.replica.engine;
 
 import dev.sluice.bulkload.checkpoint.IngestedLayers;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -33,8 +34,18 @@ public interface EngineSnapshot extends AutoCloseable {
     /** Loads the blocks at a stored key into the cache, without copying a value to the heap. */
     default void prefetch(byte[] key) {}
 
-    /** Opens a cursor for reading many short ranges. One thread must open, use and close it. */
-    RangeCursor rangeCursor();
+    /** Opens a cursor for the reads of clients. It may omit rows that have expired at {@code expiryNow}. One thread uses it at a time. */
+    RangeCursor rangeCursor(int expiryNow, SkipLimit limit);
+
+    /** Opens such a cursor that omits no stored row. */
+    default RangeCursor rangeCursor() {
+        return rangeCursor(0, SkipLimit.NONE);
+    }
+
+    /** Like {@link #cursor}, for a backward read that needs no row before {@code first}, and must not pay for the deleted ones there. */
+    default Cursor cursorDownTo(byte[] first) {
+        return cursor();
+    }
 
     /** Opens a cursor over the rows in key order. It is not positioned yet. */
     Cursor cursor();
@@ -67,12 +78,23 @@ public interface EngineSnapshot extends AutoCloseable {
     @Override
     void close();
 
+    /** Bounds the deleted rows that a {@link RangeCursor} passes. */
+    @FunctionalInterface
+    interface SkipLimit {
+        SkipLimit NONE = (key, entries) -> false;
+
+        /** Called within a long run, after that many more entries. If true, the move returns false, and a seek to the key continues it. */
+        boolean stopsAt(byte[] key, int entries);
+    }
+
     /** Iterates over one range of rows after another, without allocating per row. It may return a restore's tombstones, which have expired. */
     interface RangeCursor extends AutoCloseable {
-        /** The maximum length of the end of a range, which suffices for the end of any hash key. */
-        int END_BYTES_MAX = 1 << 16;
+        /** Copies a key or a value. */
+        static byte[] copy(ByteBuffer buffer) {
+            return Arrays.copyOfRange(buffer.array(), buffer.arrayOffset(), buffer.arrayOffset() + buffer.limit());
+        }
 
-        /** Moves to the first row from {@code start}, inclusive, to {@code end}, exclusive. Returns false if there is none. */
+        /** Moves to the first row from {@code start}, inclusive, to {@code end}, exclusive. False if there is none. Keeps both arrays. */
         boolean seek(byte[] start, byte[] end);
 
         /** Moves to the next row of the range. Returns false if there is none. */

@@ -1,8 +1,10 @@
 package dev.sluice.replica.engine;
 
+import static dev.sluice.replica.engine.EngineSnapshot.RangeCursor.copy;
+
 import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.data.StoredValue;
-import java.nio.ByteBuffer;
+import dev.sluice.replica.engine.EngineSnapshot.SkipLimit;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -33,9 +35,10 @@ public final class EntityCount {
     public static long estimate(EngineReader engine, int expiryNow) {
         long storedRows = engine.estimatedRows();
         int wanted = storedRows <= SCANNED_ROWS_MAX ? SCANNED_ROWS_MAX : SAMPLED_ROWS;
-        // Unlike the other cursors, this one returns the tombstones of loads, which RocksDB counts as rows.
+        // An extrapolation must see the expired rows and the tombstones of loads, which RocksDB counts as rows.
         try (EngineSnapshot snapshot = engine.snapshot();
-                EngineSnapshot.RangeCursor cursor = snapshot.rangeCursor()) {
+                EngineSnapshot.RangeCursor cursor =
+                        snapshot.rangeCursor(storedRows <= SCANNED_ROWS_MAX ? expiryNow : 0, SkipLimit.NONE)) {
             EntityCount first = new EntityCount(expiryNow);
             boolean hasMore = cursor.seek(new byte[0], END);
             for (; hasMore && first.needsMore(wanted); hasMore = cursor.next()) {
@@ -76,9 +79,5 @@ public final class EntityCount {
         byte[] entity = StoredKey.isValid(key) ? StoredKey.hashKey(key) : key;
         entities += Arrays.equals(entity, lastEntity) ? 0 : 1;
         lastEntity = entity;
-    }
-
-    private static byte[] copy(ByteBuffer buffer) {
-        return Arrays.copyOfRange(buffer.array(), buffer.arrayOffset(), buffer.arrayOffset() + buffer.limit());
     }
 }

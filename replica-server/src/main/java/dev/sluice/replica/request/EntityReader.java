@@ -267,7 +267,7 @@ final class EntityReader implements AutoCloseable {
     private RangeCursor cursor() {
         flushLookups();
         if (cursor == null) {
-            cursor = snapshot.rangeCursor();
+            cursor = live.cursorOf(snapshot);
         }
         return cursor;
     }

@@ -5,6 +5,9 @@ import java.util.Arrays;
 
 /** A range of stored keys with inclusive or exclusive bounds. An empty stop key means no upper bound. */
 final class KeyRange {
+    /** No hash key has this length. */
+    static final byte[] END_OF_TABLE = {-1, -1};
+
     private byte[] start;
     private boolean startInclusive;
     private byte[] stop;
@@ -54,6 +57,19 @@ final class KeyRange {
     boolean beginsBefore(byte[] key) {
         int order = Arrays.compareUnsigned(start, key);
         return order < 0 || (order == 0 && startInclusive);
+    }
+
+    /** The lower bound, inclusive. */
+    byte[] first() {
+        return startInclusive ? start : Arrays.copyOf(start, start.length + 1);
+    }
+
+    /** The upper bound, exclusive. */
+    byte[] end() {
+        if (stop.length == 0) {
+            return END_OF_TABLE;
+        }
+        return stopInclusive ? Arrays.copyOf(stop, stop.length + 1) : stop;
     }
 
     byte[] start() {

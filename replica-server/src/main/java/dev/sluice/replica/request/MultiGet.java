@@ -1,5 +1,7 @@
 package dev.sluice.replica.request;
 
+import static dev.sluice.replica.engine.EngineSnapshot.RangeCursor.copy;
+
 import dev.sluice.bulkload.rows.DeletionMark;
 import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.common.data.StoredKey;
@@ -100,31 +102,31 @@ final class MultiGet {
         if (range.isEmpty()) {
             return StatusCode.OK;
         }
-        try (EngineSnapshot.Cursor cursor = snapshot.cursor()) {
-            int error = request.isReverse() ? backward(cursor, range, filter) : forward(cursor, range, filter);
-            if (request.isReverse()) {
-                Collections.reverse(found);
+        int error;
+        if (request.isReverse()) {
+            try (EngineSnapshot.Cursor cursor = snapshot.cursorDownTo(range.start())) {
+                error = backward(cursor, range, filter);
             }
-            if (found.isEmpty()) {
-                snapshot.entityFilter().onMiss();
+            Collections.reverse(found);
+        } else {
+            try (EngineSnapshot.RangeCursor cursor = live.cursorOf(snapshot)) {
+                error = forward(cursor, range, filter);
             }
-            return error;
         }
+        if (found.isEmpty()) {
+            snapshot.entityFilter().onMiss();
+        }
+        return error;
     }
 
-    private int forward(EngineSnapshot.Cursor cursor, KeyRange range, KeyFilter filter) {
+    private int forward(EngineSnapshot.RangeCursor cursor, KeyRange range, KeyFilter filter) {
         int examined = 0;
-        cursor.seek(range.start());
-        if (cursor.isValid() && !range.beginsBefore(cursor.key())) {
-            cursor.next();
-        }
-        while (cursor.isValid() && range.endsAtOrAfter(cursor.key())) {
-            byte[] stored = cursor.value();
+        for (boolean isOnRow = cursor.seek(range.first(), range.end()); isOnRow; isOnRow = cursor.next()) {
+            byte[] stored = copy(cursor.value());
             if (isLoadedDelete(stored) ? deadline.isExpired() : isFull(examined++)) {
                 return StatusCode.INCOMPLETE;
             }
-            examine(cursor, stored, filter);
-            cursor.next();
+            examine(copy(cursor.key()), stored, filter);
         }
         return StatusCode.OK;
     }
@@ -140,7 +142,7 @@ final class MultiGet {
             if (isLoadedDelete(stored) ? deadline.isExpired() : isFull(examined++)) {
                 return StatusCode.INCOMPLETE;
             }
-            examine(cursor, stored, filter);
+            examine(cursor.key(), stored, filter);
             cursor.previous();
         }
         return StatusCode.OK;
@@ -160,12 +162,12 @@ final class MultiGet {
         return Tombstone.matches(stored) || DeletionMark.matches(stored);
     }
 
-    private void examine(EngineSnapshot.Cursor cursor, byte[] stored, KeyFilter filter) {
+    private void examine(byte[] key, byte[] stored, KeyFilter filter) {
         byte[] value = live.of(stored);
         if (value == null) {
             return;
         }
-        byte[] sortKey = StoredKey.sortKey(cursor.key());
+        byte[] sortKey = StoredKey.sortKey(key);
         if (filter.passes(sortKey)) {
             add(sortKey, value);
         } else {

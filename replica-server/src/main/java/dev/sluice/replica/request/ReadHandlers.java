@@ -575,15 +575,14 @@ final class ReadHandlers {
             return response.setError(StatusCode.INVALID_ARGUMENT);
         }
         byte[] prefix = StoredKey.of(hashKey.bytes(), new byte[0]);
-        KeyRange range = new KeyRange(prefix, true, StoredKey.after(prefix), false);
         Deadline deadline = Deadline.after(limits.iterationMs(rules), clock);
         LiveRows live = live(replica, rules);
         long count = 0;
         int examined = 0;
         try (EngineSnapshot snapshot = rows.snapshot();
-                EngineSnapshot.Cursor cursor = snapshot.cursor()) {
-            for (cursor.seek(range.start()); cursor.isValid() && range.endsAtOrAfter(cursor.key()); cursor.next()) {
-                if (live.of(cursor.value()) != null) {
+                EngineSnapshot.RangeCursor cursor = live.cursorOf(snapshot)) {
+            for (boolean isOnRow = cursor.seek(prefix, StoredKey.after(prefix)); isOnRow; isOnRow = cursor.next()) {
+                if (live.of(EngineSnapshot.RangeCursor.copy(cursor.value())) != null) {
                     count++;
                 }
                 if (++examined % ROWS_BETWEEN_DEADLINE_CHECKS == 0) {

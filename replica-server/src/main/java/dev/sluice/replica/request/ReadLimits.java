@@ -32,7 +32,7 @@ public record ReadLimits(
                     "pegasus.server", "rocksdb_max_iteration_count")
             .defaultValue(1_000)
             .range(1, 100_000)
-            .doc("Maximum number of rows that one batch of a scan examines.");
+            .doc("Maximum number of live rows that one batch of a scan examines.");
 
     public static final Option<Long> ITERATION_MS = Options.milliseconds(
                     "pegasus.server", "rocksdb_iteration_threshold_time_ms")

@@ -1,8 +1,11 @@
 package dev.sluice.replica.request;
 
+import static dev.sluice.replica.engine.EngineSnapshot.RangeCursor.copy;
+
 import dev.sluice.common.Gpid;
 import dev.sluice.common.data.PartitionHash;
 import dev.sluice.common.data.StoredKey;
+import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.rpc.LimitExceededException;
 import dev.sluice.common.time.Clock;
 import dev.sluice.replica.engine.EngineSnapshot;
@@ -27,13 +30,18 @@ import org.jspecify.annotations.Nullable;
  * LRU eviction if scans are too many or hold too much memory. Thread-safe; each scan is used by one thread at a time.
  */
 final class Scans implements AutoCloseable {
-    private static final byte[] END_OF_TABLE = {-1, -1};
 
     private static final long IDLE_MS_MAX = 300_000;
     private static final int CONTEXTS_MAX = 10_000;
     private static final long COMPLETED = -1;
     /** A slow batch is returned early, and the client continues with the next one. */
     private static final long BATCH_MS_MAX = 5_000;
+
+    /** The deleted and expired rows that a batch passes, however few rows it is asked for. */
+    private static final int DEAD_ROWS_MAX = 16_000;
+
+    /** A large expired row counts once more for each this many bytes. */
+    private static final int DEAD_ROW_BYTES = 4096;
 
     private static final long BATCH_BYTES_MAX = 16L << 20;
     private static final int ROWS_BETWEEN_DEADLINE_CHECKS = 64;
@@ -65,7 +73,7 @@ final class Scans implements AutoCloseable {
     static boolean isOfOneHashKey(GetScannerRequest request) {
         byte[] start = request.getStartKey().bytes();
         boolean resumesFullScan = !request.isStartInclusive()
-                && Arrays.equals(request.getStopKey().bytes(), END_OF_TABLE);
+                && Arrays.equals(request.getStopKey().bytes(), KeyRange.END_OF_TABLE);
         return !request.isFullScan()
                 && !resumesFullScan
                 && StoredKey.isValid(start)
@@ -100,8 +108,8 @@ final class Scans implements AutoCloseable {
         if (range.isEmpty()) {
             return response.setContextId(COMPLETED);
         }
-        Context context =
-                new Context(gpid, counts, engine, rows, rules, request, range, hashFilter, limits.scanRecordsMax());
+        Context context = new Context(
+                gpid, counts, engine, rows, rules, request, range, hashFilter, limits.scanRecordsMax(), clock.wallMs());
         try {
             return batch(context, response, rules, limits.scanRecordsMax(), memory);
         } catch (RuntimeException e) {
@@ -172,6 +180,9 @@ final class Scans implements AutoCloseable {
         response.setError(StatusCode.OK).setKvs(batch.rows);
         if (context.countsOnly()) {
             response.setKvCount(batch.count);
+        }
+        if (context.request.isReturnProgress()) {
+            response.setDeadRows(context.deadRows).setNextKey(more ? context.position : null);
         }
         if (!more) {
             context.close();
@@ -262,7 +273,17 @@ final class Scans implements AutoCloseable {
         private final KeyFilter sortFilter;
         private final int batchSize;
         private final EngineSnapshot snapshot;
-        private final EngineSnapshot.Cursor cursor;
+        private final EngineSnapshot.RangeCursor cursor;
+
+        /** Between batches, the first key that is not examined yet. */
+        private byte[] position;
+
+        /** The cursor is not on a row yet, or has stopped among deleted rows. */
+        private boolean needsSeek = true;
+
+        /** Those of the current batch. */
+        private int deadRows;
+
         private volatile long usedAtMs;
 
         /** Estimates the size of the row at the cursor. */
@@ -277,7 +298,8 @@ final class Scans implements AutoCloseable {
                 GetScannerRequest request,
                 KeyRange range,
                 KeyFilter hashFilter,
-                int batchMax) {
+                int batchMax,
+                long wallMs) {
             this.gpid = gpid;
             this.counts = counts;
             this.engine = engine;
@@ -295,32 +317,26 @@ final class Scans implements AutoCloseable {
                 byte[] start = request.getStartKey().bytes();
                 range.keepPrefix(StoredKey.of(StoredKey.hashKey(start), new byte[0]));
             }
+            this.position = range.first();
             this.snapshot = rows.snapshot();
             try {
-                this.cursor = cursorAtStart(snapshot, range);
+                this.cursor = snapshot.rangeCursor(StoredValue.expiryNow(wallMs), this::stopsAt);
             } catch (RuntimeException e) {
                 snapshot.close();
                 throw e;
             }
         }
 
-        /** Closes the cursor on failure, because a leaked cursor would keep the engine open. */
-        private static EngineSnapshot.Cursor cursorAtStart(EngineSnapshot snapshot, KeyRange range) {
-            EngineSnapshot.Cursor cursor = snapshot.cursor();
-            try {
-                cursor.seek(range.start());
-                if (cursor.isValid() && !range.beginsBefore(cursor.key())) {
-                    cursor.next();
-                }
-                return cursor;
-            } catch (RuntimeException e) {
-                cursor.close();
-                throw e;
-            }
+        private boolean stopsAt(byte[] key, int entries) {
+            position = key;
+            deadRows += entries;
+            needsSeek = deadRows >= DEAD_ROWS_MAX;
+            return needsSeek;
         }
 
         private long keyBytes() {
-            return (long) request.getStartKey().bytes().length
+            return (long) position.length
+                    + request.getStartKey().bytes().length
                     + request.getStopKey().bytes().length
                     + request.getHashKeyFilterPattern().bytes().length
                     + request.getSortKeyFilterPattern().bytes().length;
@@ -334,29 +350,38 @@ final class Scans implements AutoCloseable {
         private boolean read(Batch batch, int examineMax, Deadline deadline, long wallMs) {
             LiveRows live = new LiveRows(rules.values(), wallMs, counts);
             int examined = 0;
-            while (cursor.isValid() && range.endsAtOrAfter(cursor.key())) {
-                boolean checksDeadline = examined % ROWS_BETWEEN_DEADLINE_CHECKS == 0 && examined > 0;
+            deadRows = 0;
+            boolean seeks = needsSeek;
+            needsSeek = false;
+            int passed = 0;
+            for (boolean isOnRow = !seeks || cursor.seek(position, range.end()); isOnRow; isOnRow = cursor.next()) {
+                position = copy(cursor.key());
+                boolean checksDeadline = passed % ROWS_BETWEEN_DEADLINE_CHECKS == 0 && passed > 0;
                 if (batch.count >= batchSize
                         || examined >= examineMax
+                        || deadRows >= DEAD_ROWS_MAX
                         || batch.bytes >= BATCH_BYTES_MAX
                         || (checksDeadline && deadline.isExpired())) {
                     return true;
                 }
+                passed++;
+                byte[] stored = copy(cursor.value());
+                lastRowBytes = (long) position.length + stored.length;
+                if (live.of(stored) == null) {
+                    deadRows += 1 + stored.length / DEAD_ROW_BYTES;
+                    continue;
+                }
                 examined++;
-                byte[] key = cursor.key();
-                byte[] stored = cursor.value();
-                lastRowBytes = (long) key.length + stored.length;
-                KeyValue row = row(key, live.of(stored));
+                KeyValue row = row(position, stored);
                 if (row != null && !batch.add(row)) {
                     return true;
                 }
-                cursor.next();
             }
-            return false;
+            return needsSeek;
         }
 
-        private @Nullable KeyValue row(byte[] key, byte @Nullable [] value) {
-            if (value == null || !StoredKey.isValid(key)) {
+        private @Nullable KeyValue row(byte[] key, byte[] value) {
+            if (!StoredKey.isValid(key)) {
                 return null;
             }
             if (!hashFilter.passes(StoredKey.hashKey(key))

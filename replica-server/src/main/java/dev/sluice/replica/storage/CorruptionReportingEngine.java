@@ -241,8 +241,13 @@ public final class CorruptionReportingEngine implements EngineReader, EngineMain
         }
 
         @Override
-        public RangeCursor rangeCursor() {
-            return new WatchedRangeCursor(watch(snapshot::rangeCursor));
+        public RangeCursor rangeCursor(int expiryNow, SkipLimit limit) {
+            return new WatchedRangeCursor(watch(() -> snapshot.rangeCursor(expiryNow, limit)));
+        }
+
+        @Override
+        public Cursor cursorDownTo(byte[] first) {
+            return new WatchedCursor(watch(() -> snapshot.cursorDownTo(first)));
         }
 
         @Override

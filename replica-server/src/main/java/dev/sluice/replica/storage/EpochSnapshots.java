@@ -268,8 +268,13 @@ public final class EpochSnapshots {
         }
 
         @Override
-        public RangeCursor rangeCursor() {
-            return taken.rangeCursor();
+        public RangeCursor rangeCursor(int expiryNow, SkipLimit limit) {
+            return taken.rangeCursor(expiryNow, limit);
+        }
+
+        @Override
+        public Cursor cursorDownTo(byte[] first) {
+            return taken.cursorDownTo(first);
         }
 
         @Override

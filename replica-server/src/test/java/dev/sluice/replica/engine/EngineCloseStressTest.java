@@ -199,6 +199,9 @@ class EngineCloseStressTest {
                             cursor.seek(KEY, new byte[] {-1});
                         }
                     },
+                    snapshot -> snapshot.rangeCursor(1, EngineSnapshot.SkipLimit.NONE)
+                            .close(),
+                    snapshot -> snapshot.cursorDownTo(KEY).close(),
                     snapshot -> snapshot.cursor().close(),
                     snapshot -> snapshot.uncachedCursor().close(),
                     snapshot -> snapshot.cursorOfAll().close(),

@@ -121,7 +121,7 @@ class ScansTest {
 
     /** A leaked snapshot or cursor would keep the engine open, so that it could not be replaced. */
     @ParameterizedTest
-    @ValueSource(strings = {"cursor", "seek"})
+    @ValueSource(strings = {"rangeCursor", "seek"})
     void aScanThatCannotBeginLeavesNothingOpen(String damaged) throws InterruptedException {
         fill(3);
         EngineReader failing = failing(EngineReader.class, engine.reader(), damaged);
@@ -223,8 +223,8 @@ class ScansTest {
                     if (result instanceof EngineSnapshot snapshot) {
                         return failing(EngineSnapshot.class, snapshot, failingMethod);
                     }
-                    return result instanceof EngineSnapshot.Cursor cursor
-                            ? failing(EngineSnapshot.Cursor.class, cursor, failingMethod)
+                    return result instanceof EngineSnapshot.RangeCursor cursor
+                            ? failing(EngineSnapshot.RangeCursor.class, cursor, failingMethod)
                             : result;
                 }));
     }

@@ -58,6 +58,7 @@ public final class RocksCompaction implements EngineCompaction {
                 throw LevelCompaction.notCurrent(directory, target);
             }
             target.addExpiredBytes(-expiredBytes);
+            target.filter().deadRanges().clear();
             target.filter().saveIfDue(family);
             generations.measureMetadata();
         } catch (RocksDBException e) {

@@ -24,7 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Builds and maintains the {@link EntityFilter} of one generation. Thread-safe.
+ * Builds and maintains the {@link EntityFilter} of one generation, and reports new rows to its {@link DeadRanges}. Thread-safe.
  *
  * <p>The filter is built from the files and rows that the generation has. It therefore also covers rows from before a
  * crash, from a learner's copy or from another release. From the start of a build, every new row is added to an {@link Arrival} before it
@@ -39,6 +39,11 @@ public final class GenerationFilter {
     /** The filter is saved again once new files have this size plus twice its own, which bounds both its writes and a restart's scan. */
     private static final int UNSAVED_BYTES_MIN = 128 << 10;
 
+    /** 500 replicas take at most an eighth of the heap. */
+    private static final long DEAD_RANGES_BYTES_MAX =
+            Math.min(2 << 20, Runtime.getRuntime().maxMemory() / 4096);
+
+    private final DeadRanges deadRanges = new DeadRanges(DEAD_RANGES_BYTES_MAX);
     private final String name;
     private final SavedFilter saved;
     /** Keeps an older copy from replacing a newer one. */
@@ -101,6 +106,7 @@ public final class GenerationFilter {
         private Arrival() {}
 
         public void add(byte[] key) {
+            deadRanges.onRow(key);
             if (isTracked) {
                 byte[] entity = EntityBloom.entityOf(key);
                 addToSets(entities -> entities.add(entity, entities != served.entities));
@@ -108,6 +114,7 @@ public final class GenerationFilter {
         }
 
         public void addFiles(List<Path> files, Options options) {
+            deadRanges.onFiles();
             try {
                 if (isTracked) {
                     EntitySource.readIngested(
@@ -122,7 +129,9 @@ public final class GenerationFilter {
         @Override
         public void close() {
             synchronized (GenerationFilter.this) {
-                arrivals--;
+                if (--arrivals == 0) {
+                    deadRanges.onAllVisible();
+                }
             }
         }
     }
@@ -131,6 +140,10 @@ public final class GenerationFilter {
         this.saved = saved;
         this.name = name;
         this.memory = memory;
+    }
+
+    public DeadRanges deadRanges() {
+        return deadRanges;
     }
 
     public EntityFilter ofCurrentRows() {
@@ -151,6 +164,7 @@ public final class GenerationFilter {
     public synchronized void setEnabled(boolean enabled) {
         isEnabled = enabled;
         if (!enabled) {
+            deadRanges.clear();
             reset();
         }
     }

@@ -8,6 +8,7 @@ import dev.sluice.replica.engine.EntityFilter;
 import dev.sluice.replica.engine.db.Generation.Family;
 import dev.sluice.replica.engine.db.NativeRefCount;
 import dev.sluice.replica.engine.db.NativeRefCount.Pin;
+import dev.sluice.replica.engine.filter.DeadRanges;
 import dev.sluice.replica.engine.filter.GenerationFilter;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,10 +21,12 @@ import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.AbstractNativeReference;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
+import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
 
 /** A RocksDB snapshot of one generation. It pins the generation and the engine, and is itself pinned by its cursors. */
@@ -42,6 +45,7 @@ final class RocksSnapshot implements EngineSnapshot {
     private final Path directory;
     private final NativeRefCount<View> view;
     private final GenerationFilter generationFilter;
+    private final long arrivals;
     private final long sequence;
 
     /** The native side of the snapshot. */
@@ -106,8 +110,9 @@ final class RocksSnapshot implements EngineSnapshot {
     /** Takes over the pin. */
     RocksSnapshot(Path directory, Pin<Family> generation) {
         this.directory = directory;
+        generationFilter = generation.get().generation().filter();
+        arrivals = generationFilter.deadRanges().visibleArrivals();
         View taken = new View(generation);
-        generationFilter = taken.family.generation().filter();
         sequence = taken.snapshot.getSequenceNumber();
         view = new NativeRefCount<>(taken, View::free, directory + ": the snapshot is closed");
     }
@@ -184,7 +189,7 @@ final class RocksSnapshot implements EngineSnapshot {
 
     @Override
     public void prefetch(byte[] key) {
-        if (key.length < RangeCursor.END_BYTES_MAX && entityFilter().mayContain(key)) {
+        if (entityFilter().mayContain(key)) {
             try (RangeCursor rows = rangeCursor()) {
                 rows.seek(key, Arrays.copyOf(key, key.length + 1));
             }
@@ -192,9 +197,23 @@ final class RocksSnapshot implements EngineSnapshot {
     }
 
     @Override
-    public RangeCursor rangeCursor() {
+    public Cursor cursorDownTo(byte[] first) {
         Pin<View> pin = view.pin();
-        return new RocksRangeCursor(directory, pin.get().family, pin.get().snapshot, pin::close);
+        Slice bound = new Slice(first);
+        ReadOptions options = new ReadOptions().setSnapshot(pin.get().snapshot).setIterateLowerBound(bound);
+        return new RocksCursor(pin, options, options, bound);
+    }
+
+    @Override
+    public RangeCursor rangeCursor(int expiryNow, SkipLimit limit) {
+        Pin<View> pin = view.pin();
+        return new RocksRangeCursor(
+                directory,
+                pin.get().family,
+                pin.get().snapshot,
+                new DeadRanges.Reader(arrivals, sequence, expiryNow),
+                limit,
+                pin::close);
     }
 
     @Override
@@ -251,13 +270,15 @@ final class RocksSnapshot implements EngineSnapshot {
     private final class RocksCursor implements Cursor {
         private final Pin<View> pin;
         private final RocksIterator iterator;
+        private final List<AbstractNativeReference> owned;
         /** Null if the engine keeps no tombstones. */
         private final byte @Nullable [] header;
 
         private boolean closed;
 
-        /** Takes over the pin. */
-        RocksCursor(Pin<View> pin, ReadOptions options) {
+        /** Takes over the pin and the owned objects. */
+        RocksCursor(Pin<View> pin, ReadOptions options, AbstractNativeReference... owned) {
+            this.owned = List.of(owned);
             this.pin = pin;
             Family family = pin.get().family;
             header = family.database().allowsBehind() ? new byte[Tombstone.BYTES] : null;
@@ -314,6 +335,7 @@ final class RocksSnapshot implements EngineSnapshot {
             if (!closed) {
                 closed = true;
                 iterator.close();
+                owned.forEach(AbstractNativeReference::close);
                 pin.close();
             }
         }

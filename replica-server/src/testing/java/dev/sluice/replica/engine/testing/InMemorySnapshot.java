@@ -35,7 +35,7 @@ final class InMemorySnapshot implements EngineSnapshot {
     }
 
     @Override
-    public RangeCursor rangeCursor() {
+    public RangeCursor rangeCursor(int expiryNow, SkipLimit limit) {
         Cursor cursor = cursor();
         return new RangeCursor() {
             private byte[] bound = {};
