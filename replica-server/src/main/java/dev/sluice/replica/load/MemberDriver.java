@@ -18,6 +18,7 @@ import dev.sluice.bulkload.transfer.GroupRelay;
 import dev.sluice.bulkload.transfer.Relay;
 import dev.sluice.common.Ballot;
 import dev.sluice.common.HostPort;
+import dev.sluice.common.data.RestoreEnvs;
 import dev.sluice.common.security.AppLimits;
 import dev.sluice.replica.driver.LoadTarget;
 import dev.sluice.replica.driver.ReplicaLoads;
@@ -177,9 +178,14 @@ final class MemberDriver implements ReplicaLoads {
         }
     }
 
+    private boolean isRestore() {
+        var app = target.view().app();
+        return app != null && RestoreEnvs.isInProgress(app.getEnvs());
+    }
+
     private void order(LoadOrder wanted) {
-        if (work != null) {
-            work.onOrder(wanted);
+        if (work != null && !closed) {
+            work.onOrder(wanted, isRestore());
         }
         applyOutcome(load.onOrder(wanted.forMember(target.self()), target), "order: " + wanted.goalName());
     }
@@ -316,6 +322,7 @@ final class MemberDriver implements ReplicaLoads {
                 staged -> target.engine().findBehindConflict(staged),
                 relay);
         work = created;
+        created.onOrder(order, isRestore());
         progressReporter.watchCpuBudget(created);
         return created;
     }

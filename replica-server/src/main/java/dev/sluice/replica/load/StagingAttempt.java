@@ -32,6 +32,7 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.replica.throttle.CpuBudget;
 import dev.sluice.replica.throttle.Pacer;
+import dev.sluice.wire.internal.LoadGoal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.PublicKey;
@@ -111,12 +112,11 @@ final class StagingAttempt {
         this.engine = engine;
         this.relay = relay;
         this.pacer = node.newPacer(stop);
-        onOrder(order);
     }
 
-    /** Leaves the CPU budget once the load has become urgent. */
-    void onOrder(LoadOrder newest) {
-        if (newest.isUrgent()) {
+    /** Leaves the CPU budget once clients or redundancy wait for the files: in a restore, and when the publish is decided. */
+    void onOrder(LoadOrder newest, boolean isRestore) {
+        if (isRestore || newest.goal() == LoadGoal.PUBLISH) {
             pacer.exempt();
         }
     }

@@ -8,6 +8,7 @@ import dev.sluice.replica.storage.OffLoop;
 import dev.sluice.replica.throttle.CpuBudget;
 import dev.sluice.replica.throttle.Pacer;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,11 +24,13 @@ final class EntityFilterBuilder {
     private final Gpid gpid;
     private final EventLoop loop;
     private final Executor pool;
+    private final Semaphore scanSlots;
     private final CpuBudget budget;
     private long nextStepAtMs = Long.MIN_VALUE;
     private boolean wasScanning;
 
-    EntityFilterBuilder(Gpid gpid, EventLoop loop, Executor pool, CpuBudget budget) {
+    EntityFilterBuilder(Gpid gpid, EventLoop loop, Executor pool, Semaphore scanSlots, CpuBudget budget) {
+        this.scanSlots = scanSlots;
         this.gpid = gpid;
         this.loop = loop;
         this.pool = pool;
@@ -36,12 +39,15 @@ final class EntityFilterBuilder {
 
     /** A failure does not count as damage of the replica, which can serve without a filter. */
     void onTick(EngineMaintenance engine) {
-        if (loop.nowMs() < nextStepAtMs || !engine.isEntityFilterDue()) {
+        if (loop.nowMs() < nextStepAtMs || !engine.isEntityFilterDue() || (wasScanning && !scanSlots.tryAcquire())) {
             return;
         }
         nextStepAtMs = Long.MAX_VALUE;
         long stepMs = wasScanning && budget.limit() > 0 ? SCAN_STEP_BESIDE_CLIENTS_MS : STEP_MS;
         OffLoop.call(pool, loop, () -> step(engine, stepMs), (isScanning, failure) -> {
+            if (wasScanning) {
+                scanSlots.release();
+            }
             wasScanning = Boolean.TRUE.equals(isScanning);
             nextStepAtMs = loop.nowMs() + (wasScanning ? budget.delayMs(CpuBudget.Work.SCAN) : 0);
             // Nothing is due in an engine that was closed meanwhile.

@@ -62,7 +62,7 @@ public final class ReplicaMaintenance {
                 .reservations(directory.engine())
                 .reserve(directory.engine(), bytes, 0)
                 .release();
-        this.entityFilter = new EntityFilterBuilder(gpid, loop, pool, services.cpu());
+        this.entityFilter = new EntityFilterBuilder(gpid, loop, pool, services.filterScansOn(pool), services.cpu());
         this.scrub = new Scrub(services.scrubs(), services.cpu(), storage);
         this.expiredRows = new ExpiredRowCleaner(
                 gpid,

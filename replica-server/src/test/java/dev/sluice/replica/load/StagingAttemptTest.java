@@ -10,6 +10,7 @@ import dev.sluice.bulkload.load.FileTotals;
 import dev.sluice.bulkload.load.KeepFrom;
 import dev.sluice.bulkload.load.LoadError;
 import dev.sluice.bulkload.load.LoadOrder;
+import dev.sluice.bulkload.load.LoadPlan;
 import dev.sluice.bulkload.repack.SstRepacker;
 import dev.sluice.bulkload.sst.SstOptions;
 import dev.sluice.bulkload.sst.SstWriter;
@@ -75,7 +76,7 @@ final class StagingAttemptTest {
     private final ConcurrentLinkedQueue<String> heard = new ConcurrentLinkedQueue<>();
     private NodeThrottle throttle = new NodeThrottle(Config.of(ReplicaOptions.schema()), new SystemClock());
     private LoadGoal goal = LoadGoal.DOWNLOAD;
-    private int priority;
+    private boolean isRestore;
 
     /** B.1: deleting the replica's directory must wait until the work has stopped writing, not just been asked to stop. */
     @Test
@@ -182,16 +183,21 @@ final class StagingAttemptTest {
 
     @ParameterizedTest
     @CsvSource({
-        "nightly load, DOWNLOAD, 0, 16M, true,  true",
-        "own floor,    DOWNLOAD, 0, 4M,  false, true",
-        "restore,      DOWNLOAD, 9, 16M, false, false",
-        "late member,  PUBLISH,  0, 16M, false, false"
+        "nightly load, DOWNLOAD, false, 16M, true,  true",
+        "own floor,    DOWNLOAD, false, 4M,  false, true",
+        "restore,      DOWNLOAD, true,  16M, false, false",
+        "late member,  PUBLISH,  false, 16M, false, false"
     })
     void onlyWorkThatCanWaitWaitsForTheCpuBudget(
-            String name, LoadGoal goal, int priority, String floor, boolean downloadWaits, boolean verificationWaits)
+            String name,
+            LoadGoal goal,
+            boolean isRestore,
+            String floor,
+            boolean downloadWaits,
+            boolean verificationWaits)
             throws Exception {
         this.goal = goal;
-        this.priority = priority;
+        this.isRestore = isRestore;
         VirtualTime time = new VirtualTime();
         SlowProcessors processors = new SlowProcessors();
         throttle = new NodeThrottle(
@@ -298,30 +304,33 @@ final class StagingAttemptTest {
     }
 
     private StagingAttempt work(NodeLoads node, FileSystem files, Path directory, Manifest manifest) {
-        return new StagingAttempt(
+        LoadOrder order = new LoadOrder(
+                7,
+                goal,
+                "local",
+                source.toString(),
+                manifest.digest(),
+                0,
+                0,
+                1,
+                "full",
+                null,
+                LoadPlan.PRIORITY_MAX,
+                true,
+                KeepFrom.UNSPECIFIED,
+                List.of());
+        StagingAttempt attempt = new StagingAttempt(
                 node,
                 new Gpid(1, 0),
                 new HostPort("127.0.0.1", 34801),
                 false,
-                new LoadOrder(
-                        7,
-                        goal,
-                        "local",
-                        source.toString(),
-                        manifest.digest(),
-                        0,
-                        0,
-                        1,
-                        "full",
-                        null,
-                        priority,
-                        true,
-                        KeepFrom.UNSPECIFIED,
-                        List.of()),
+                order,
                 new StagedLoadStore(files, directory),
                 new Listener(),
                 staged -> Optional.empty(),
                 Relay.NONE);
+        attempt.onOrder(order, isRestore);
+        return attempt;
     }
 
     private static void awaitQuietly(CountDownLatch latch) {

@@ -131,11 +131,6 @@ public record LoadOrder(
         return verify.equals(LoadPlan.VERIFY_FULL);
     }
 
-    /** Whether clients or redundancy wait for the files: in a restore, which has the highest priority, and once the publish is decided. */
-    public boolean isUrgent() {
-        return priority == LoadPlan.PRIORITY_MAX || goal == LoadGoal.PUBLISH;
-    }
-
     public boolean cleansUp() {
         return goal == LoadGoal.CLEAN_UP;
     }
