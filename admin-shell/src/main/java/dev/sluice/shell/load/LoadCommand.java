@@ -252,6 +252,7 @@ public final class LoadCommand implements Callable<Integer> {
                     | IllegalArgumentException
                     | ConfigException
                     | ParameterException
+                    | InternalError
                     | OutOfMemoryError e) {
                 // An interrupted wait for the store ends with the store's last error.
                 return report.failure(LoadReport.explain(

@@ -26,6 +26,7 @@ import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.bulkload.QueryLoadTargetResponse;
 import dev.sluice.wire.bulkload.StoreDirectory;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -102,6 +103,12 @@ final class LoadJob implements AutoCloseable {
                     return load(cluster, input, writer, partitions);
                 }
             }
+        } catch (SourceException | IOException | UncheckedIOException e) {
+            // A mount that vanished meanwhile shows as a missing file or a denied access.
+            if (!mayHaveStarted() && !MountRetries.isTransient(e)) {
+                requireMounted(target);
+            }
+            throw e;
         } finally {
             if (!run.isEmpty()) {
                 cleanUp(runs, run, cluster, input);

@@ -138,6 +138,23 @@ final class MountFaultsTest {
         assertExportIsServed();
     }
 
+    /** A pipe keeps the build running until the mount has gone. It cannot be read again, so the tool does not wait. */
+    @Test
+    void aMountThatVanishesDuringTheBuildIsNoBadInput() throws Exception {
+        Path pipe = mount.resolveSibling("pipe.csv");
+        assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor())
+                .isZero();
+        startLoad(pipe, "--temp=" + Files.createDirectories(mount.resolveSibling("temp")), NO_RETRIES);
+        try (var records = Files.newBufferedWriter(pipe)) {
+            records.write("hash_key,value\n");
+            for (int key = 0; key < 8_000; key++) {
+                records.write(key + "," + "v".repeat(1_000) + "\n");
+            }
+            faults.unmount(mount);
+        }
+        assertThat(readUntil(EXIT)).contains("mounted").endsWith(EXIT + 5);
+    }
+
     @Test
     void aWrongNameOrABadRecordNeedsAPerson() throws Exception {
         startLoad(export(mount).resolve("missing.csv"));
