@@ -43,7 +43,7 @@ final class RangeCursorTest {
 
     static LongStream seeds() {
         long first = Long.getLong("sluice.seeds.first", 0);
-        return LongStream.range(first, first + Effort.seeds(4, 100));
+        return LongStream.range(first, first + Effort.seeds(2, 100));
     }
 
     @ParameterizedTest

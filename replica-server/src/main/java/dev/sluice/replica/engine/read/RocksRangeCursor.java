@@ -67,7 +67,9 @@ final class RocksRangeCursor implements EngineSnapshot.RangeCursor {
     private boolean closed;
 
     private static final class Run {
-        final byte[] start;
+        /** The first key that is not recorded yet. */
+        byte[] start;
+
         int expiry = StoredValue.NEVER;
         int expiredRows;
         boolean isLong;
@@ -167,6 +169,7 @@ final class RocksRangeCursor implements EngineSnapshot.RangeCursor {
     private void record(Run passed, byte[] until) {
         passed.isLong = true;
         deadRanges.add(reader, passed.start, until, passed.expiry);
+        passed.start = until;
     }
 
     /** An iterator is invalid at its bound, at its limit and after an error; only its status tells them apart. */
