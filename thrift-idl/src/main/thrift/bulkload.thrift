@@ -141,6 +141,16 @@ struct LoadDetails {
     8: optional bool dropsRows;         // with writes: it has dropped or may have overwritten some
 }
 
+// Sluice extension: what a load, one of its partitions or a replica does or waits for.
+struct LoadReason {
+    1: string kind = "";             // not an enum, so that a kind of a later release passes through
+    2: string text = "";             // a replica's text omits behindApps, which the meta leader names
+    3: map<string, i64> numbers = {};
+    4: list<i32> behindApps = [];    // ids of other apps that hold download slots
+    5: optional i32 partition;       // absent: about the whole load
+    6: string node = "";             // empty: not about one replica
+}
+
 struct QueryBulkLoadResponse {
     1: base.WireErrorCode err = {};
     2: string appName = "";
@@ -154,6 +164,7 @@ struct QueryBulkLoadResponse {
     100: optional LoadDetails details;
     101: optional i32 appId;
     102: optional i64 loadId;        // absent: the app has no load
+    103: optional list<LoadReason> reasons;   // 0.8.0 and earlier send only text
 }
 
 struct ClearBulkLoadStateRequest {

@@ -6,6 +6,7 @@
 namespace java dev.sluice.wire.internal
 
 include "base.thrift"
+include "bulkload.thrift"
 
 // ---- Every connection between servers begins with this (SLUICE_HELLO)
 
@@ -214,6 +215,7 @@ struct MemberLoadState {
     12: i64 changeSequence;          // increases within one incarnation of the member; an older one is dropped
     13: i64 incarnation;             // of the member
     14: optional bool verified;      // this member ran the full checks of its partition
+    15: optional bulkload.LoadReason reason;   // the message as data; 0.8.0 and earlier neither send nor forward it
 }
 
 struct LearnerState {

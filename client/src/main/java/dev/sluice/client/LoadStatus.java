@@ -3,9 +3,11 @@ package dev.sluice.client;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.Wire;
+import dev.sluice.common.view.LegacyReasons;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.IngestionStatus;
 import dev.sluice.wire.bulkload.LoadDetails;
+import dev.sluice.wire.bulkload.LoadReason;
 import dev.sluice.wire.bulkload.PartitionBulkLoadState;
 import dev.sluice.wire.bulkload.QueryBulkLoadResponse;
 import java.util.ArrayList;
@@ -24,6 +26,7 @@ import java.util.TreeMap;
  * @param hint a human-readable message from the server; may be empty
  * @param details the hint in structured form; empty if the server sent none
  * @param loadId the id of the load; 0 if there was no load, or the server does not report ids
+ * @param reasons what the load does or waits for, or why it was aborted; later releases may add kinds
  */
 public record LoadStatus(
         String app,
@@ -34,7 +37,22 @@ public record LoadStatus(
         List<Partition> partitions,
         String hint,
         Optional<Details> details,
-        long loadId) {
+        long loadId,
+        List<LoadReason> reasons) {
+    /** Creates a status without reasons. */
+    public LoadStatus(
+            String app,
+            ErrorCode error,
+            boolean loading,
+            BulkLoadStatus status,
+            int maxReplicaCount,
+            List<Partition> partitions,
+            String hint,
+            Optional<Details> details,
+            long loadId) {
+        this(app, error, loading, status, maxReplicaCount, partitions, hint, details, loadId, List.of());
+    }
+
     /** Creates a status without a load id. */
     public LoadStatus(
             String app,
@@ -188,7 +206,8 @@ public record LoadStatus(
                 List.copyOf(partitions),
                 reply.isSetHintMsg() ? reply.getHintMsg() : "",
                 Optional.ofNullable(reply.getDetails()).map(LoadStatus::detailsOf),
-                reply.getLoadId());
+                reply.getLoadId(),
+                List.copyOf(LegacyReasons.of(reply)));
     }
 
     private static Details detailsOf(LoadDetails details) {

@@ -1,21 +1,17 @@
 package dev.sluice.shell.display;
 
 import dev.sluice.client.LoadStatus;
+import dev.sluice.common.view.LoadTexts;
+import dev.sluice.common.view.ReasonKind;
 import dev.sluice.common.view.SharedNotes;
-import dev.sluice.common.view.WaitReason;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
+import dev.sluice.wire.bulkload.LoadReason;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeMap;
-import java.util.function.Predicate;
-import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Explains what a load waits for. Like the status page, it gives each reason once. */
 public final class LoadExplanation {
-    /** The notes that every load passes through, including the wait for its own downloads. */
-    private static final Pattern ROUTINE = Pattern.compile(
-            "(downloading|reading|verifying|preparing|staged|stopping|paused|deleting|has not reported|waiting until).*|.* ahead in the queue|");
-
     private LoadExplanation() {}
 
     /** Returns the short form of the status' hint. */
@@ -25,28 +21,28 @@ public final class LoadExplanation {
             return status.hint();
         }
         List<String> parts = new ArrayList<>();
-        // The hint has the note and the transfer before the first partition.
-        parts.add(status.hint().split("(^|; )\\d+\\.\\d+: ", 2)[0]);
-        parts.addAll(lines(details, note -> true));
+        parts.add(details.note());
+        details.transfer()
+                .ifPresent(now -> parts.add(LoadTexts.transfer(
+                        now.bytesDone(), now.bytesTotal(), now.bytesPerSecond(), now.secondsLeft())));
+        parts.addAll(lines(status.reasons().stream()
+                .filter(reason -> reason.isSetPartition() && details.waiting().containsKey(reason.getPartition()))));
         parts.add(details.moreWaiting() > 0 ? "and " + details.moreWaiting() + " more partitions" : "");
         parts.removeIf(String::isEmpty);
         return String.join("; ", parts);
     }
 
-    /** Returns what keeps a load from downloading, such as another app or a dead server. */
-    static List<String> obstacles(LoadStatus status) {
-        return status.details()
-                .filter(details -> status.status() == BulkLoadStatus.BLS_DOWNLOADING)
-                .map(details -> lines(details, ROUTINE.asMatchPredicate().negate()))
-                .orElse(List.of());
+    /** Returns the reasons that have the given effect on a load's downloads. */
+    static Stream<LoadReason> delays(LoadStatus status, ReasonKind.Effect effect) {
+        return status.reasons().stream()
+                .filter(reason -> status.status() == BulkLoadStatus.BLS_DOWNLOADING
+                        && reason.isSetPartition()
+                        && ReasonKind.of(reason).effect == effect);
     }
 
-    private static List<String> lines(LoadStatus.Details details, Predicate<String> isShown) {
+    static List<String> lines(Stream<LoadReason> reasons) {
         SharedNotes notes = new SharedNotes();
-        new TreeMap<>(details.waiting())
-                .forEach((index, why) -> WaitReason.parse(why).stream()
-                        .filter(reason -> isShown.test(reason.note()))
-                        .forEach(reason -> notes.add(reason.note(), index, reason.node())));
+        reasons.forEach(reason -> notes.add(reason.getText(), reason.getPartition(), reason.getNode()));
         return notes.lines();
     }
 }

@@ -3,7 +3,11 @@ package dev.sluice.shell.display;
 import dev.sluice.client.LoadStatus;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.time.RateMeter;
+import dev.sluice.common.view.ReasonKind;
+import dev.sluice.common.view.ReasonKind.Effect;
+import dev.sluice.common.view.SharedNotes;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
+import dev.sluice.wire.bulkload.LoadReason;
 import dev.sluice.wire.bulkload.PartitionBulkLoadState;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,24 +41,31 @@ public final class LoadView {
 
     /** Shows all lines on a terminal. Otherwise prints the headline at each change of the status or its obstacles, and every 10% of progress. */
     public void showOn(ProgressDisplay display) {
+        // Throttles come and go within seconds, so only the first appearance of each kind adds to a log.
+        LoadExplanation.delays(status, Effect.THROTTLE).forEach(reason -> display.repeatStepOnceFor(reason.getKind()));
         display.showStep(step(), display.isTerminal() ? lines(PARTITIONS_SHOWN_MAX) : summary());
     }
 
     /** Changes whenever the summary is worth printing again. */
     public String step() {
-        // Places, queue positions and countdowns change too often for a log.
-        List<String> obstacles = LoadExplanation.obstacles(status).stream()
-                .map(line -> line.replaceAll("^.*?: | \\d+( to \\d+)?", ""))
+        // Places, queue positions and countdowns change too often for a log. So may the text of an unknown kind.
+        List<String> obstacles = LoadExplanation.delays(status, Effect.OBSTACLE)
+                .map(reason -> ReasonKind.of(reason) == ReasonKind.UNKNOWN
+                        ? reason.getKind()
+                        : SharedNotes.shapeOf(reason.getText()))
+                .distinct()
                 .sorted()
                 .toList();
         return status.status() + " " + (hasFailed() ? "ended" : percent() / 10)
                 + (status.isHeld() ? " held" : holdNote()) + String.join("", obstacles);
     }
 
-    /** The headline, and the reason if the load has failed or is waiting. */
+    /** The headline, and the reason if the load has failed, is waiting or is throttled. */
     public List<String> summary() {
         String reason = hasFailed() ? status.hint() : holdNote();
-        List<String> reasons = reason.isEmpty() ? LoadExplanation.obstacles(status) : List.of(reason);
+        Stream<LoadReason> delays =
+                Stream.of(Effect.OBSTACLE, Effect.THROTTLE).flatMap(effect -> LoadExplanation.delays(status, effect));
+        List<String> reasons = reason.isEmpty() ? LoadExplanation.lines(delays) : List.of(reason);
         return Stream.concat(Stream.of(headline()), reasons.stream().map(line -> "  " + line))
                 .toList();
     }

@@ -3,7 +3,9 @@ package dev.sluice.shell.display;
 import dev.sluice.common.text.ControlCharacters;
 import dev.sluice.common.text.TerminalWriter;
 import java.io.PrintWriter;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +22,7 @@ public final class ProgressDisplay implements AutoCloseable {
 
     private final PrintWriter out;
     private final boolean isTerminal;
+    private final Set<String> topics = new HashSet<>();
     private volatile long shownAtMs;
     private @Nullable Object lastStep;
     private int linesOnScreen;
@@ -49,6 +52,13 @@ public final class ProgressDisplay implements AutoCloseable {
         if (isTerminal || !step.equals(lastStep)) {
             lastStep = step;
             render(lines);
+        }
+    }
+
+    /** If the topic is new, makes the next {@link #showStep} print even an unchanged step. */
+    synchronized void repeatStepOnceFor(String topic) {
+        if (topics.add(topic)) {
+            lastStep = null;
         }
     }
 

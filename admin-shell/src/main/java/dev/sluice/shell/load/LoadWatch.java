@@ -8,9 +8,11 @@ import dev.sluice.client.OperationTracker;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.rpc.StoreHints;
 import dev.sluice.common.time.RateMeter;
+import dev.sluice.common.view.ReasonKind;
 import dev.sluice.shell.display.LoadExplanation;
 import dev.sluice.shell.display.LoadView;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
+import dev.sluice.wire.bulkload.LoadReason;
 import java.util.function.Supplier;
 
 /** Waits until a load has ended or is held. */
@@ -62,10 +64,15 @@ record LoadWatch(RetryingCluster cluster, LoadSettings settings, RunConsole term
                     LoadView.reportWrites(status, terminal::say, terminal::warn);
                     return End.SUCCEEDED;
                 }
+                String cause = status.reasons().stream()
+                        .filter(reason -> ReasonKind.of(reason) == ReasonKind.ABORTED)
+                        .map(LoadReason::getText)
+                        .findFirst()
+                        .orElse(status.hint());
                 LoadFailure failure = LoadFailure.of(
                         status.error(),
                         "load " + load.loadId() + " ended with " + status.status() + ", and the app is unchanged: "
-                                + status.hint().replaceFirst("^.*?return last time result: ", ""));
+                                + cause);
                 if (isAttached
                         && status.status() == BulkLoadStatus.BLS_FAILED
                         && failure.kind() != LoadFailure.Kind.TOO_SMALL) {

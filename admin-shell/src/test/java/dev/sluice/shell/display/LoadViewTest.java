@@ -6,14 +6,19 @@ import dev.sluice.client.LoadStatus;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.time.RateMeter;
+import dev.sluice.common.view.ReasonKind;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.IngestionStatus;
+import dev.sluice.wire.bulkload.LoadReason;
 import dev.sluice.wire.bulkload.PartitionBulkLoadState;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -151,6 +156,50 @@ public class LoadViewTest {
                 "2.0: n1 waits; and 3 more");
 
         assertThat(view(status).lines(10)).endsWith("  2.0: n1 waits; and 3 more");
+    }
+
+    @Test
+    void aLogNamesEachThrottleOnceThoughThrottlesAlternate() {
+        List<ReasonKind> kinds = List.of(
+                ReasonKind.DOWNLOADING,
+                ReasonKind.BANDWIDTH_LIMIT,
+                ReasonKind.ADAPTIVE_THROTTLE,
+                ReasonKind.CPU_BUDGET);
+
+        assertThat(log(poll -> kinds.get(poll % 4).reason("poll " + poll)))
+                .hasSize(7)
+                .contains("  partition 0: poll 1", "  partition 0: poll 2", "  partition 0: poll 3");
+    }
+
+    @Test
+    void aLogShowsAnUnknownKindOnceAndEachNewError() {
+        assertThat(log(poll -> new LoadReason().setKind("heat").setText(poll + ".5C")))
+                .hasSize(2)
+                .endsWith("  partition 0: 0.5C");
+        assertThat(log(poll -> ReasonKind.ERROR.reason((poll < 50 ? "full" : "broken") + ", attempt " + poll)))
+                .hasSize(4);
+    }
+
+    private List<String> log(IntFunction<LoadReason> reasonOfPoll) {
+        StringWriter log = new StringWriter();
+        try (ProgressDisplay display = new ProgressDisplay(new PrintWriter(log), false)) {
+            for (int poll = 0; poll < 100; poll++) {
+                List<LoadReason> reasons = List.of(reasonOfPoll.apply(poll).setPartition(0));
+                LoadStatus status = new LoadStatus(
+                        "orders",
+                        ErrorCode.ERR_OK,
+                        true,
+                        BulkLoadStatus.BLS_DOWNLOADING,
+                        2,
+                        List.of(),
+                        "",
+                        Optional.empty(),
+                        1,
+                        reasons);
+                view(status).showOn(display);
+            }
+        }
+        return log.toString().lines().toList();
     }
 
     private LoadView view(LoadStatus status) {

@@ -83,7 +83,7 @@ public final class SharedNotes {
     }
 
     /** Notes that differ only in their numbers count as one. */
-    private static String shapeOf(String note) {
+    public static String shapeOf(String note) {
         return NUMBER.matcher(note).replaceAll("0");
     }
 

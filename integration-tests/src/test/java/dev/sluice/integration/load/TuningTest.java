@@ -144,6 +144,14 @@ final class TuningTest {
         awaitSlots(1, 1, 1);
         cluster.start("large");
         cluster.awaitStatus("large", status -> status.downloadPercent() >= 3);
+        assertThat(new ObjectMapper()
+                        .readTree(shell(0, "query_bulk_load_status -a large --json"))
+                        .path("reasons"))
+                .anySatisfy(reason -> {
+                    assertThat(reason.path("kind").asText()).isEqualTo("bandwidth_limit");
+                    assertThat(reason.at("/numbers/limit_bytes_per_second").asLong())
+                            .isEqualTo(300_000);
+                });
 
         cluster.start("small");
         LoadStatus queued =

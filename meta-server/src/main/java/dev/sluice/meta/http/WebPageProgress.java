@@ -1,14 +1,15 @@
 package dev.sluice.meta.http;
 
 import dev.sluice.common.rpc.Wire;
+import dev.sluice.common.view.LegacyReasons;
 import dev.sluice.common.view.SharedNotes;
-import dev.sluice.common.view.WaitReason;
 import dev.sluice.wire.WireAddress;
 import dev.sluice.wire.admin.BackupItem;
 import dev.sluice.wire.admin.BackupPartition;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.IngestionStatus;
 import dev.sluice.wire.bulkload.LoadDetails;
+import dev.sluice.wire.bulkload.LoadReason;
 import dev.sluice.wire.bulkload.LoadTransfer;
 import dev.sluice.wire.bulkload.PartitionBulkLoadState;
 import dev.sluice.wire.bulkload.QueryBulkLoadResponse;
@@ -78,9 +79,9 @@ final class WebPageProgress {
         fields.put("failed", status == BulkLoadStatus.BLS_FAILED);
         List<Part> parts = new ArrayList<>();
         LoadDetails details = load.getDetails();
+        List<LoadReason> reasons = LegacyReasons.of(load);
         for (int index = 0; running && index < load.getPartitionsStatusSize(); index++) {
-            String waits = details == null ? "" : details.getWaiting().getOrDefault(index, "");
-            parts.add(part(load, index, waits));
+            parts.add(part(load, index, reasons));
         }
         fields.put("percent", (int)
                 parts.stream().mapToInt(Part::percent).average().orElse(0));
@@ -94,11 +95,8 @@ final class WebPageProgress {
                     transfer.getBytesPerSecond(),
                     transfer.isSetSecondsLeft() ? transfer.getSecondsLeft() : null);
         }
-        String hint = load.getHintMsg() == null ? "" : load.getHintMsg();
-        int reason = hint.indexOf(": ");
-        fields.put(
-                "message",
-                running ? (details == null ? "" : details.getNote()) : reason < 0 ? "" : hint.substring(reason + 2));
+        String cause = reasons.isEmpty() ? "" : reasons.get(0).getText();
+        fields.put("message", running ? (details == null ? "" : details.getNote()) : cause);
         fields.put(
                 "actions",
                 switch (status) {
@@ -111,14 +109,17 @@ final class WebPageProgress {
         return fields;
     }
 
-    private static Part part(QueryBulkLoadResponse load, int index, String why) {
+    private static Part part(QueryBulkLoadResponse load, int index, List<LoadReason> reasons) {
         Map<String, String> notes = new TreeMap<>();
         List<String> waits = new ArrayList<>();
-        for (WaitReason reason : WaitReason.parse(why)) {
-            if (reason.node().isEmpty()) {
-                waits.add(reason.note());
+        for (LoadReason reason : reasons) {
+            if (!reason.isSetPartition() || reason.getPartition() != index) {
+                continue;
+            }
+            if (reason.getNode().isEmpty()) {
+                waits.add(reason.getText());
             } else {
-                notes.put(reason.node(), reason.note());
+                notes.put(reason.getNode(), reason.getText());
             }
         }
         List<Replica> replicas = new ArrayList<>();

@@ -9,7 +9,6 @@ import dev.sluice.bulkload.load.app.LoadCommandResult;
 import dev.sluice.bulkload.load.app.LoadQuery;
 import dev.sluice.bulkload.load.app.LoadReports;
 import dev.sluice.bulkload.load.app.ManifestPin;
-import dev.sluice.bulkload.load.member.SlotObstacle;
 import dev.sluice.bulkload.store.StorePolicy;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
@@ -20,6 +19,7 @@ import dev.sluice.common.rpc.Caller;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.security.Right;
 import dev.sluice.common.time.EventLoop;
+import dev.sluice.common.view.ReasonKind;
 import dev.sluice.meta.leader.Command;
 import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.leader.LeaderGate;
@@ -102,7 +102,7 @@ public final class LoadHandlers {
                 .write(AdminRpcs.CONTROL_BULK_LOAD, this::control, error -> controlled(error, ""))
                 .readOnLoopFor(
                         AdminRpcs.QUERY_BULK_LOAD_STATUS,
-                        caller -> (state, request) -> withAppNames(state, caller, query(state, request)),
+                        caller -> (state, request) -> query(state, caller, request),
                         LoadHandlers::queryError)
                 .read(
                         AdminRpcs.QUERY_LOAD_HISTORY,
@@ -362,7 +362,7 @@ public final class LoadHandlers {
         };
     }
 
-    private QueryBulkLoadResponse query(MetaState state, QueryBulkLoadRequest request) {
+    private QueryBulkLoadResponse query(MetaState state, Caller caller, QueryBulkLoadRequest request) {
         String name = request.getAppName();
         App app = (request.isSetAppId()
                         ? state.findApp(request.getAppId()).filter(App::isAvailable)
@@ -386,25 +386,16 @@ public final class LoadHandlers {
                     .setLoadId(past.loadId())
                     .setAppId(app.id());
         }
+        IntFunction<Optional<String>> names = id -> state.findApp(id)
+                .filter(other -> caller.permissions().has(Right.INSPECT, other.envs()))
+                .map(App::name);
         return state.loads()
                 .find(app.id())
                 .map(load -> withWriteOutcome(
-                                state, app, load, withHold(state, load, query.of(load, driver.reportsOf(load))))
+                                state, app, load, withHold(state, load, query.of(load, driver.reportsOf(load), names)))
                         .setLoadId(load.loadId()))
                 .orElseGet(() -> query.withoutLoad(app.partitionCount()))
                 .setAppId(app.id());
-    }
-
-    /** Names the apps that the load waits for, as far as the caller may see them. */
-    private static QueryBulkLoadResponse withAppNames(MetaState state, Caller caller, QueryBulkLoadResponse reply) {
-        if (reply.isSetDetails() && reply.getDetails().getWaitingSize() > 0) {
-            IntFunction<Optional<String>> names = id -> state.findApp(id)
-                    .filter(app -> caller.permissions().has(Right.INSPECT, app.envs()))
-                    .map(App::name);
-            reply.getDetails().getWaiting().replaceAll((index, why) -> SlotObstacle.withNames(why, names));
-            reply.setHintMsg(SlotObstacle.withNames(reply.getHintMsg(), names));
-        }
-        return reply;
     }
 
     private QueryBulkLoadResponse withWriteOutcome(
@@ -419,6 +410,7 @@ public final class LoadHandlers {
     private static QueryBulkLoadResponse withHold(MetaState state, AppLoad load, QueryBulkLoadResponse reply) {
         HoldRules.describe(state, load).ifPresent(note -> {
             reply.getDetails().setNote(note).setHeld(state.loads().isHeld(load));
+            reply.addToReasons((reply.getDetails().isHeld() ? ReasonKind.HELD : ReasonKind.PREPARING).reason(note));
             reply.setHintMsg(reply.getHintMsg().isEmpty() ? note : note + "; " + reply.getHintMsg());
         });
         return reply;

@@ -11,9 +11,9 @@ import dev.sluice.bulkload.load.app.TableSize;
 import dev.sluice.bulkload.load.member.MemberReport;
 import dev.sluice.common.FormatFeature;
 import dev.sluice.common.Gpid;
-import dev.sluice.common.rpc.StoreHints;
 import dev.sluice.common.time.Backoff;
 import dev.sluice.common.time.EventLoop;
+import dev.sluice.common.view.ReasonKind;
 import dev.sluice.meta.leader.MetaLeader;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.util.ArrayList;
@@ -80,7 +80,7 @@ final class ManifestPinning {
     void recheckIfMissed(AppLoad load, Gpid gpid, Collection<MemberReport> members) {
         if (load.phase() instanceof AppPhase.Downloading
                 && !load.needsManifests()
-                && members.stream().anyMatch(member -> member.message().contains(StoreHints.UNSEEN))
+                && members.stream().anyMatch(member -> ReasonKind.of(member.reason()) == ReasonKind.FILE_UNSEEN)
                 && rechecking.add(gpid)) {
             manifests.findDeleted(
                     load,

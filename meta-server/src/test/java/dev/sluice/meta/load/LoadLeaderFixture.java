@@ -24,6 +24,7 @@ import dev.sluice.common.rpc.Rpc;
 import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.time.ThreadEventLoop;
+import dev.sluice.common.view.ReasonKind;
 import dev.sluice.meta.journal.testing.InMemoryJournal;
 import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.leader.LeaderGate;
@@ -338,7 +339,7 @@ abstract class LoadLeaderFixture {
                 1,
                 error,
                 ofNode,
-                error == null ? "downloading" : error.message(),
+                error == null ? ReasonKind.DOWNLOADING.reason("downloading") : ReasonKind.ERROR.fault(error.message()),
                 pin == null ? "" : pin.digest(),
                 true,
                 sequence.incrementAndGet(),

@@ -8,14 +8,17 @@ import dev.sluice.bulkload.transfer.StoreCalls;
 import dev.sluice.bulkload.transfer.TransferSlots;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.time.EventLoop;
+import dev.sluice.common.view.ReasonKind;
+import dev.sluice.wire.bulkload.LoadReason;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reports why a download is stalled, and fails it if its store hangs for too long. Confined to the replica's event loop.
  *
- * @param onStallReason gets the reason periodically; empty while bytes move
+ * @param onStallReason gets the reason periodically; null while bytes move
  */
 record DownloadWatch(
         NodeLoads node,
@@ -23,12 +26,12 @@ record DownloadWatch(
         LoadOrder order,
         StagingAttempt attempt,
         TransferSlots.Ticket slot,
-        Consumer<String> onStallReason) {
+        Consumer<@Nullable LoadReason> onStallReason) {
 
     private static final long REVIEW_MS = 1_000;
 
     void start() {
-        onStallReason.accept("");
+        onStallReason.accept(null);
         loop.schedule(REVIEW_MS, this::review);
     }
 
@@ -48,14 +51,16 @@ record DownloadWatch(
         long hungMs = Math.min(
                 slot.idleMs(), node.downloader().storeCalls().hungMsBySet().getOrDefault(set, 0L));
         if (slot.isResuming()) {
-            onStallReason.accept("waiting for a download slot: its own was lent while it stalled");
+            onStallReason.accept(
+                    ReasonKind.SLOT_BLOCKED.reason("waiting for a download slot: its own was lent while it stalled"));
         } else if (hungMs < StorePolicy.STALL_MS) {
-            onStallReason.accept(describeRetries().orElse(""));
+            onStallReason.accept(
+                    describeRetries().map(ReasonKind.STORE_FAULT::fault).orElse(null));
         } else if (hungMs < StorePolicy.hungMs(node.stores().retryMs(order.provider()))) {
             // All retries of a manifest are one call.
-            onStallReason.accept(describeRetries()
+            onStallReason.accept(ReasonKind.STORE_FAULT.fault(describeRetries()
                     .orElse("gets no answer from block service '" + order.provider() + "' for " + set
-                            + " (check this server's mount or connection)"));
+                            + " (check this server's mount or connection)")));
         } else {
             attempt.abort(new SourceException(
                     set,

@@ -74,7 +74,11 @@ final class LoadFiles {
                 StagedCopy copy = new StagedCopy(node.files(), manifest, disk.staging(loadId));
                 node.relayServer().offer(target.gpid(), loadId, digest, copy);
             }
-            LOG.info("{}: found load {} on disk, {}", target.gpid(), loadId, found.message());
+            LOG.info(
+                    "{}: found load {} on disk, {}",
+                    target.gpid(),
+                    loadId,
+                    found.reason().getText());
         } catch (IOException e) {
             LOG.warn("{}: cannot read the staged load; its files will be downloaded again if needed", target.gpid(), e);
         }

@@ -2,15 +2,18 @@ package dev.sluice.replica.load;
 
 import dev.sluice.bulkload.load.member.MemberLoad;
 import dev.sluice.bulkload.load.member.MemberReport;
+import dev.sluice.bulkload.load.member.SlotObstacle;
 import dev.sluice.bulkload.load.wire.LoadWire;
 import dev.sluice.bulkload.transfer.DownloadProgress;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.replica.driver.LoadTarget;
+import dev.sluice.wire.bulkload.LoadReason;
 import dev.sluice.wire.internal.LoadProgressRequest;
 import dev.sluice.wire.internal.PartitionLoadReport;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -39,8 +42,8 @@ final class LoadProgressReporter {
     private @Nullable DownloadProgress progress;
     private MemberReport report;
     private long sequence;
-    private String obstacle = "";
-    private String stallReason = "";
+    private SlotObstacle obstacle = SlotObstacle.NONE;
+    private @Nullable LoadReason stallReason;
     private boolean lacksCpu;
     /** The load in the leader's directive to this replica while it is not in a group; 0 for none. */
     private long outsideGroupLoadId;
@@ -120,9 +123,9 @@ final class LoadProgressReporter {
         }
     }
 
-    /** Records why the download moves no bytes; empty if it does. */
-    void onStallReason(String reason) {
-        if (!stallReason.equals(reason)) {
+    /** Records why the download moves no bytes; null if it does. */
+    void onStallReason(@Nullable LoadReason reason) {
+        if (!Objects.equals(stallReason, reason)) {
             stallReason = reason;
             scheduleReport(0);
         }

@@ -27,6 +27,7 @@ import dev.sluice.replica.driver.ReplicaLoads;
 import dev.sluice.replica.throttle.CpuBudget;
 import dev.sluice.replica.throttle.NodeThrottle;
 import dev.sluice.replica.throttle.Pacer;
+import dev.sluice.wire.bulkload.LoadReason;
 import java.nio.file.Path;
 import java.security.PublicKey;
 import java.util.List;
@@ -44,6 +45,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -339,14 +341,15 @@ public final class NodeLoads implements ReplicaLoads.Factory, AutoCloseable {
         return world.clock;
     }
 
-    NodeDelayReasons delayReasons(int waitBefore, String obstacle, String stallReason, boolean lacksCpu) {
+    NodeDelayReasons delayReasons(
+            int waitBefore, SlotObstacle obstacle, @Nullable LoadReason stallReason, boolean lacksCpu) {
         return new NodeDelayReasons(
-                waitBefore, obstacle, crashGuard.count(), throttle().state().hint(), stallReason, lacksCpu);
+                waitBefore, obstacle, crashGuard.count(), throttle().state(), stallReason, lacksCpu);
     }
 
     /** What keeps the app from getting a slot, apart from its own downloads. */
-    String obstacle(int appId) {
-        return SlotObstacle.describe(slots.limit(), slots.appsBesides(appId));
+    SlotObstacle obstacle(int appId) {
+        return new SlotObstacle(slots.limit(), slots.appsBesides(appId));
     }
 
     TransferSlots slots() {

@@ -148,7 +148,7 @@ public final class LoadCommands {
                 });
         reportWrites(session, json, end);
         if (session.json(json)) {
-            session.print(json, LoadTables.of(end, LoadTables.ALL, false));
+            session.printMessage(json, "", LoadTables.json(end, LoadTables.ALL, false));
         } else if (!end.isEnded() && !isHeld.test(end)) {
             session.out()
                     .println("the load continues; query_bulk_load_status --app " + end.app()
@@ -394,7 +394,11 @@ public final class LoadCommands {
             if (partitionIndex < -1 || partitionIndex >= status.partitions().size()) {
                 return refused(session, json, "query", ErrorCode.ERR_INVALID_PARAMETERS, "invalid partition index");
             }
-            session.print(json, LoadTables.of(status, partitionIndex, detailed));
+            if (session.json(json)) {
+                session.printMessage(json, "", LoadTables.json(status, partitionIndex, detailed));
+            } else {
+                session.print(json, LoadTables.of(status, partitionIndex, detailed));
+            }
             return ExitCodes.DONE;
         }
     }

@@ -5,12 +5,18 @@ import dev.sluice.common.view.TextTable;
 import dev.sluice.shell.display.LoadExplanation;
 import dev.sluice.shell.display.LoadView;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
+import dev.sluice.wire.bulkload.LoadReason;
 import dev.sluice.wire.bulkload.PartitionBulkLoadState;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The tables of {@code query_bulk_load_status}. */
 final class LoadTables {
@@ -29,6 +35,27 @@ final class LoadTables {
         }
         tables.add(summary(status, partitionIndex, detailed));
         return tables.toArray(TextTable[]::new);
+    }
+
+    /** The tables, and the reasons that concern the partition. */
+    static Map<String, Object> json(LoadStatus status, int partitionIndex, boolean detailed) {
+        Map<String, Object> json = TextTable.jsonOf(List.of(of(status, partitionIndex, detailed)));
+        Stream<LoadReason> reasons = status.reasons().stream()
+                .filter(reason ->
+                        partitionIndex == ALL || !reason.isSetPartition() || reason.getPartition() == partitionIndex);
+        json.put("reasons", reasons.map(LoadTables::fields).toList());
+        return json;
+    }
+
+    private static Map<String, @Nullable Object> fields(LoadReason reason) {
+        Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+        fields.put("kind", reason.getKind());
+        fields.put("partition", reason.isSetPartition() ? reason.getPartition() : null);
+        fields.put("node", reason.getNode().isEmpty() ? null : reason.getNode());
+        fields.put("text", reason.getText());
+        fields.put("numbers", new TreeMap<>(reason.getNumbers()));
+        fields.put("behind_apps", reason.getBehindApps());
+        return fields;
     }
 
     private static TextTable allPartitions(LoadStatus status) {

@@ -5,11 +5,14 @@ import dev.sluice.bulkload.load.member.MemberReport;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.Wire;
+import dev.sluice.common.view.LoadTexts;
+import dev.sluice.common.view.ReasonKind;
 import dev.sluice.wire.WireAddress;
 import dev.sluice.wire.WireErrorCode;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.IngestionStatus;
 import dev.sluice.wire.bulkload.LoadDetails;
+import dev.sluice.wire.bulkload.LoadReason;
 import dev.sluice.wire.bulkload.LoadTransfer;
 import dev.sluice.wire.bulkload.PartitionBulkLoadState;
 import dev.sluice.wire.bulkload.QueryBulkLoadResponse;
@@ -17,6 +20,7 @@ import dev.sluice.wire.internal.LoadGoal;
 import dev.sluice.wire.internal.MemberPhase;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,7 +28,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Builds the response to a client's bulk load status query, including what each replica is waiting for. */
@@ -73,8 +79,12 @@ public final class LoadQuery {
         return answer;
     }
 
-    /** Returns the response for a load that is in progress or has ended. */
     public QueryBulkLoadResponse of(AppLoad load, LoadReports reports) {
+        return of(load, reports, id -> Optional.empty());
+    }
+
+    /** Returns the response for a load that is in progress or has ended. {@code names} has the apps that the caller may see. */
+    public QueryBulkLoadResponse of(AppLoad load, LoadReports reports, IntFunction<Optional<String>> names) {
         AppPhase phase = load.phase();
         QueryBulkLoadResponse answer = answer(phase.status(), phase.isLoading());
         for (int index = 0; index < load.partitions().size(); index++) {
@@ -86,6 +96,9 @@ public final class LoadQuery {
                                     : cleanedUp(load.partitions().get(index)));
         }
         LoadError reason = reason(phase);
+        if (reason != null && !reason.message().isEmpty()) {
+            answer.addToReasons(ReasonKind.ABORTED.reason(reason.message()));
+        }
         if (!phase.isLoading()) {
             if (phase.status() == BulkLoadStatus.BLS_FAILED && reason != null) {
                 answer.setErr(WireErrorCode.of(reason.code().name()));
@@ -93,7 +106,7 @@ public final class LoadQuery {
             String why = reason == null || reason.message().isEmpty() ? "" : ": " + reason.message();
             answer.setHintMsg(lastResult() + why);
         } else {
-            LoadDetails details = details(load, reports);
+            LoadDetails details = details(load, reports, names, answer.getReasons());
             answer.setDetails(details).setHintMsg(formatDetails(load.plan().appId(), details));
         }
         return answer;
@@ -106,6 +119,7 @@ public final class LoadQuery {
         answer.setAppStatus(status);
         answer.setMaxReplicaCount(maxReplicaCount);
         answer.setIsBulkLoading(loading);
+        answer.setReasons(new ArrayList<>());
         answer.setPartitionsStatus(new ArrayList<>());
         answer.setBulkLoadStates(new ArrayList<>());
         return answer;
@@ -186,11 +200,13 @@ public final class LoadQuery {
         return state;
     }
 
-    private LoadDetails details(AppLoad load, LoadReports reports) {
+    private LoadDetails details(
+            AppLoad load, LoadReports reports, IntFunction<Optional<String>> names, List<LoadReason> listed) {
         LoadDetails details = new LoadDetails();
         if (load.needsManifests()) {
             String note = "the meta leader is reading the manifests of "
                     + load.partitions().size() + " partitions";
+            listed.add(ReasonKind.PREPARING.reason(note));
             return load.plan().conditionsOrNone().minSizePercent() == 0
                     ? details.setNote(note)
                     : details.setChecksSize(true)
@@ -201,10 +217,19 @@ public final class LoadQuery {
         }
         transfer(load, reports).ifPresent(details::setTransfer);
         details.setWaiting(new TreeMap<>());
+        Set<String> kinds = new HashSet<>();
         for (int index = 0; index < load.partitions().size(); index++) {
-            String why = reasons(load, index, reports);
-            if (!why.isEmpty() && details.getWaitingSize() < HINT_PARTITIONS_MAX) {
-                details.getWaiting().put(index, why);
+            List<LoadReason> why = reasons(load, index, reports);
+            boolean fits = details.getWaitingSize() < HINT_PARTITIONS_MAX;
+            for (LoadReason reason : why) {
+                // The first partitions may all be queued, and must not hide that others are throttled or blocked.
+                if (kinds.add(reason.getKind()) || fits) {
+                    listed.add(reason.setPartition(index).setText(LoadTexts.withApps(reason, names)));
+                }
+            }
+            if (!why.isEmpty() && fits) {
+                details.getWaiting()
+                        .put(index, why.stream().map(LoadQuery::format).collect(Collectors.joining(", ")));
             } else if (!why.isEmpty()) {
                 details.setMoreWaiting(details.getMoreWaiting() + 1);
             }
@@ -212,14 +237,21 @@ public final class LoadQuery {
         return details;
     }
 
+    private static String format(LoadReason reason) {
+        Long percent = reason.getNumbers().get("percent");
+        return (reason.getNode().isEmpty() ? "" : reason.getNode() + " ")
+                + reason.getText()
+                + (percent == null ? "" : " " + percent + "%");
+    }
+
     /** Formats the details as text, for operators and for clients that do not know the structured field. */
     private static String formatDetails(int appId, LoadDetails details) {
         List<String> parts = new ArrayList<>();
         if (details.isSetTransfer()) {
             LoadTransfer transfer = details.getTransfer();
-            parts.add(transfer.getBytesDone() + " of " + transfer.getBytesTotal() + " bytes, "
-                    + transfer.getBytesPerSecond() + " bytes/s"
-                    + (transfer.isSetSecondsLeft() ? ", about " + transfer.getSecondsLeft() + " s left" : ""));
+            long left = transfer.isSetSecondsLeft() ? transfer.getSecondsLeft() : -1;
+            parts.add(LoadTexts.transfer(
+                    transfer.getBytesDone(), transfer.getBytesTotal(), transfer.getBytesPerSecond(), left));
         }
         details.getWaiting().forEach((index, why) -> parts.add(new Gpid(appId, index) + ": " + why));
         if (details.getMoreWaiting() > 0) {
@@ -273,38 +305,47 @@ public final class LoadQuery {
     }
 
     /** Describes what the partition is waiting for; empty if nothing. */
-    private String reasons(AppLoad load, int index, LoadReports reports) {
+    private List<LoadReason> reasons(AppLoad load, int index, LoadReports reports) {
         PartitionLoad partition = load.partitions().get(index);
         Gpid gpid = new Gpid(load.plan().appId(), index);
-        List<String> parts = new ArrayList<>();
+        List<LoadReason> parts = new ArrayList<>();
         if (partition.primary() == null) {
-            parts.add("has no primary");
+            parts.add(ReasonKind.NO_PRIMARY.reason("has no primary"));
         }
-        if (partition.members().size() < load.plan().minReplicaCount()) {
-            parts.add("has " + partition.members().size() + " members, needs "
-                    + load.plan().minReplicaCount());
+        long members = partition.members().size();
+        long needed = load.plan().minReplicaCount();
+        if (members < needed) {
+            parts.add(ReasonKind.TOO_FEW_MEMBERS
+                    .reason("has " + members + " members, needs " + needed)
+                    .setNumbers(Map.of("members", members, "needed", needed)));
         }
         boolean awaitsTurn = load.phase().goal() == LoadGoal.PUBLISH
                 && partition.primary() != null
                 && reports.canPublish(load, index, live)
                 && !mayPublish.test(gpid);
         if (awaitsTurn) {
-            parts.add("is staged and queued: its nodes are at their limit of concurrent publishes"
-                    + " (bulk_load_node_max_ingesting_count, or CPUs minus one while clients read)");
+            parts.add(ReasonKind.PUBLISH_QUEUE.reason(
+                    "is staged and queued: its nodes are at their limit of concurrent publishes"
+                            + " (bulk_load_node_max_ingesting_count, or CPUs minus one while clients read)"));
         } else {
             addReplicas(parts, load, partition, reports.of(index), replicaErrors.apply(gpid));
         }
         if (load.phase().goal() == LoadGoal.DOWNLOAD || load.phase().goal() == LoadGoal.PUBLISH) {
-            keptForMs
-                    .apply(gpid)
-                    .forEach((node, ms) -> parts.add(node + " may return: its replica is not reassigned for another "
-                            + (ms + 999) / 1000 + " s (shorten with remote_command meta.lb.assign_delay_ms)"));
+            keptForMs.apply(gpid).forEach((node, ms) -> {
+                long seconds = (ms + 999) / 1000;
+                String text = "may return: its replica is not reassigned for another " + seconds
+                        + " s (shorten with remote_command meta.lb.assign_delay_ms)";
+                parts.add(ReasonKind.MAY_RETURN
+                        .reason(text)
+                        .setNode(node.toString())
+                        .setNumbers(Map.of("seconds_left", seconds)));
+            });
         }
-        return String.join(", ", parts);
+        return parts;
     }
 
     private void addReplicas(
-            List<String> parts,
+            List<LoadReason> parts,
             AppLoad load,
             PartitionLoad partition,
             Map<HostPort, MemberReport> memberReports,
@@ -318,15 +359,18 @@ public final class LoadQuery {
         for (HostPort replica : replicas) {
             MemberReport report = memberReports.get(replica);
             if (!live.test(replica)) {
-                parts.add(replica + " is dead");
+                parts.add(ReasonKind.DEAD.reason("is dead").setNode(replica.toString()));
             } else if (report == null || report.loadId() != load.loadId()) {
-                parts.add(replica
-                        + (errors.containsKey(replica)
-                                ? " cannot serve its replica: " + errors.get(replica)
-                                : " has not reported yet"));
+                LoadReason reason = errors.containsKey(replica)
+                        ? ReasonKind.ERROR.reason("cannot serve its replica: " + errors.get(replica))
+                        : ReasonKind.NOT_REPORTED.reason("has not reported yet");
+                parts.add(reason.setNode(replica.toString()));
             } else if (!report.hasReached(load.phase().goal()) || report.error() != null) {
-                String progress = report.phase() == MemberPhase.DOWNLOADING ? " " + report.percent() + "%" : "";
-                parts.add(replica + " " + report.message() + progress);
+                LoadReason reason = report.reason().deepCopy().setNode(replica.toString());
+                if (report.phase() == MemberPhase.DOWNLOADING) {
+                    reason.putToNumbers("percent", report.percent());
+                }
+                parts.add(reason);
             }
         }
     }

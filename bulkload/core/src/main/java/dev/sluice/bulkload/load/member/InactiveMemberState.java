@@ -3,6 +3,8 @@ package dev.sluice.bulkload.load.member;
 import dev.sluice.bulkload.load.FileTotals;
 import dev.sluice.bulkload.load.LoadError;
 import dev.sluice.bulkload.load.LoadOrder;
+import dev.sluice.common.view.ReasonKind;
+import dev.sluice.wire.bulkload.LoadReason;
 import dev.sluice.wire.internal.LoadGoal;
 import dev.sluice.wire.internal.MemberPhase;
 
@@ -26,8 +28,8 @@ public sealed interface InactiveMemberState extends MemberState {
         }
 
         @Override
-        public String message() {
-            return "";
+        public LoadReason reason() {
+            return ReasonKind.NOT_REPORTED.reason("");
         }
 
         @Override
@@ -53,8 +55,8 @@ public sealed interface InactiveMemberState extends MemberState {
         }
 
         @Override
-        public String message() {
-            return "has files left over from before its restart";
+        public LoadReason reason() {
+            return ReasonKind.LEFTOVER.reason("has files left over from before its restart");
         }
 
         @Override
@@ -81,8 +83,8 @@ public sealed interface InactiveMemberState extends MemberState {
         }
 
         @Override
-        public String message() {
-            return "paused";
+        public LoadReason reason() {
+            return ReasonKind.PAUSED.reason("paused");
         }
 
         @Override
@@ -109,8 +111,8 @@ public sealed interface InactiveMemberState extends MemberState {
         }
 
         @Override
-        public String message() {
-            return "staged";
+        public LoadReason reason() {
+            return ReasonKind.STAGED.reason("staged");
         }
 
         @Override
@@ -148,8 +150,8 @@ public sealed interface InactiveMemberState extends MemberState {
         }
 
         @Override
-        public String message() {
-            return error.message();
+        public LoadReason reason() {
+            return ReasonKind.ERROR.fault(error.message());
         }
 
         @Override
@@ -182,8 +184,9 @@ public sealed interface InactiveMemberState extends MemberState {
         }
 
         @Override
-        public String message() {
-            return cleaning ? "published; keeping the staged files until the engine is flushed" : "published";
+        public LoadReason reason() {
+            return ReasonKind.PUBLISHED.reason(
+                    cleaning ? "published; keeping the staged files until the engine is flushed" : "published");
         }
 
         @Override

@@ -218,7 +218,7 @@ public record MemberLoad(MemberState state, Optional<LoadOrder> order, long prep
     /** Returns the node-local reason why the load failed on this replica; empty if it has not failed or would fail on any node. */
     public Optional<String> findNodeLocalFailure() {
         return state instanceof InactiveMemberState.Failed failed && failed.ofNode()
-                ? Optional.of("load " + failed.loadId() + ": " + failed.message())
+                ? Optional.of("load " + failed.loadId() + ": " + failed.error().message())
                 : Optional.empty();
     }
 

@@ -3,8 +3,12 @@ package dev.sluice.bulkload.load.member;
 import dev.sluice.bulkload.load.FileTotals;
 import dev.sluice.bulkload.load.LoadError;
 import dev.sluice.bulkload.transfer.DownloadProgress;
+import dev.sluice.common.view.LoadTexts;
+import dev.sluice.common.view.ReasonKind;
+import dev.sluice.wire.bulkload.LoadReason;
 import dev.sluice.wire.internal.LoadGoal;
 import dev.sluice.wire.internal.MemberPhase;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param loadId 0 if the member knows of no load
  * @param error null unless FAILED
  * @param ofNode the error is local to this node and not caused by the file set
- * @param message what the member is doing or waiting for; may be empty
+ * @param reason what the member is doing or waiting for; never modified
  * @param manifestDigest digest of the manifest that is staged or being staged; empty if not yet known
  * @param fullChecks this member ran the full checks of its partition
  * @param changeSequence monotonic within one incarnation
@@ -29,7 +33,7 @@ public record MemberReport(
         int filesTotal,
         @Nullable LoadError error,
         boolean ofNode,
-        String message,
+        LoadReason reason,
         String manifestDigest,
         boolean fullChecks,
         long changeSequence,
@@ -50,29 +54,21 @@ public record MemberReport(
         boolean all = state.phase() == MemberPhase.STAGED || state.phase() == MemberPhase.PUBLISHED;
         boolean fetching = state instanceof StagingInProgress.Fetching;
         InactiveMemberState.Failed failed = state instanceof InactiveMemberState.Failed failure ? failure : null;
-        String message = state.message();
-        if (state instanceof StagingInProgress.Waiting) {
-            message += node.ofWaiting();
-        } else if (failed != null && !load.failures().hint().isEmpty()) {
-            message += " (" + load.failures().hint() + ")";
-        } else if (fetching && !node.stallReason().isEmpty()) {
-            message = node.stallReason();
-        } else if (node.lacksCpu() && (fetching || state instanceof StagingInProgress.Verifying)) {
-            message += " (throttled by the CPU budget, to keep clients fast)";
-        } else if (fetching && !node.throttled().isEmpty()) {
-            message += " (" + node.throttled() + ")";
+        LoadReason reason = node.applyTo(state.reason());
+        if (failed != null && !load.failures().hint().isEmpty()) {
+            reason.setText(reason.getText() + " (" + load.failures().hint() + ")");
         }
         return new MemberReport(
                 state.loadId(),
                 state.phase(),
                 all ? totals.bytes() : progress == null ? 0 : progress.bytesDone(),
                 Math.max(totals.bytes(), progress == null ? 0 : progress.bytesTotal()),
-                fetching && progress != null && node.stallReason().isEmpty() ? progress.bytesPerSecond() : 0,
+                fetching && progress != null && node.stallReason() == null ? progress.bytesPerSecond() : 0,
                 all ? totals.files() : progress == null ? 0 : progress.filesDone(),
                 totals.files(),
                 failed == null ? null : failed.error(),
                 failed != null && failed.ofNode(),
-                message,
+                reason,
                 totals.digest(),
                 state instanceof InactiveMemberState.Staged staged && staged.fullChecks(),
                 changeSequence,
@@ -81,20 +77,21 @@ public record MemberReport(
 
     /** This report as a failure that ends the load. */
     public MemberReport failedBy(LoadError cause) {
-        return with(MemberPhase.FAILED, cause, false, cause.message());
+        return with(MemberPhase.FAILED, cause, false, ReasonKind.ERROR.fault(cause.message()));
     }
 
     /** This report as a failure that is local to the node. */
     public MemberReport failedOnNode(LoadError cause) {
-        return with(MemberPhase.FAILED, cause, true, cause.message());
+        return with(MemberPhase.FAILED, cause, true, ReasonKind.ERROR.fault(cause.message()));
     }
 
     /** This report of a member that still has something to check. */
     public MemberReport verifying(String what) {
-        return with(MemberPhase.DOWNLOADING, null, false, what);
+        return with(MemberPhase.DOWNLOADING, null, false, ReasonKind.PREPARING.reason(what));
     }
 
-    private MemberReport with(MemberPhase newPhase, @Nullable LoadError newError, boolean isOfNode, String newMessage) {
+    private MemberReport with(
+            MemberPhase newPhase, @Nullable LoadError newError, boolean isOfNode, LoadReason newReason) {
         return new MemberReport(
                 loadId,
                 newPhase,
@@ -105,11 +102,15 @@ public record MemberReport(
                 filesTotal,
                 newError,
                 isOfNode,
-                newMessage,
+                newReason,
                 manifestDigest,
                 fullChecks,
                 changeSequence,
                 incarnation);
+    }
+
+    public String message() {
+        return LoadTexts.withApps(reason, id -> Optional.empty());
     }
 
     public boolean hasNoLoad() {

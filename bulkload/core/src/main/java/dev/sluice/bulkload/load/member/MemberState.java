@@ -4,6 +4,7 @@ import dev.sluice.bulkload.load.FileTotals;
 import dev.sluice.bulkload.load.LoadError;
 import dev.sluice.bulkload.load.LoadOrder;
 import dev.sluice.common.ErrorCode;
+import dev.sluice.wire.bulkload.LoadReason;
 import dev.sluice.wire.internal.MemberPhase;
 
 /**
@@ -26,7 +27,7 @@ public sealed interface MemberState permits InactiveMemberState, StagingInProgre
     }
 
     /** Describes what the replica is doing or waiting for. */
-    String message();
+    LoadReason reason();
 
     /** Handles the current order for this replica. */
     MemberTransition onOrder(LoadOrder order);

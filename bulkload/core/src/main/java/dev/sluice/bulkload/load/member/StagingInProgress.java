@@ -3,6 +3,8 @@ package dev.sluice.bulkload.load.member;
 import dev.sluice.bulkload.load.FileTotals;
 import dev.sluice.bulkload.load.LoadError;
 import dev.sluice.bulkload.load.LoadOrder;
+import dev.sluice.common.view.ReasonKind;
+import dev.sluice.wire.bulkload.LoadReason;
 import dev.sluice.wire.internal.LoadGoal;
 import dev.sluice.wire.internal.MemberPhase;
 import java.util.ArrayList;
@@ -23,8 +25,9 @@ public sealed interface StagingInProgress extends MemberState {
         }
 
         @Override
-        public String message() {
-            return "waiting for a download slot: max_concurrent_bulk_load_downloading_count is reached";
+        public LoadReason reason() {
+            return ReasonKind.SLOT_QUEUE.reason(
+                    "waiting for a download slot: max_concurrent_bulk_load_downloading_count is reached");
         }
 
         @Override
@@ -74,8 +77,9 @@ public sealed interface StagingInProgress extends MemberState {
         }
 
         @Override
-        public String message() {
-            return totals.equals(FileTotals.UNKNOWN) ? "reading the manifest" : "downloading";
+        public LoadReason reason() {
+            return ReasonKind.DOWNLOADING.reason(
+                    totals.equals(FileTotals.UNKNOWN) ? "reading the manifest" : "downloading");
         }
 
         @Override
@@ -155,8 +159,9 @@ public sealed interface StagingInProgress extends MemberState {
         }
 
         @Override
-        public String message() {
-            return fullChecks ? "verifying every block, key and value" : "verifying downloaded files";
+        public LoadReason reason() {
+            return ReasonKind.VERIFYING.reason(
+                    fullChecks ? "verifying every block, key and value" : "verifying downloaded files");
         }
 
         @Override
@@ -208,8 +213,8 @@ public sealed interface StagingInProgress extends MemberState {
         }
 
         @Override
-        public String message() {
-            return "stopping";
+        public LoadReason reason() {
+            return ReasonKind.STOPPING.reason("stopping");
         }
 
         @Override
@@ -264,8 +269,8 @@ public sealed interface StagingInProgress extends MemberState {
         }
 
         @Override
-        public String message() {
-            return "deleting the load's files";
+        public LoadReason reason() {
+            return ReasonKind.CLEANING_UP.reason("deleting the load's files");
         }
 
         @Override

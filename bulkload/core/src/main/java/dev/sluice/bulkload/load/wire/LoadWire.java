@@ -12,6 +12,7 @@ import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.Wire;
+import dev.sluice.common.view.LegacyReasons;
 import dev.sluice.wire.WireAddress;
 import dev.sluice.wire.WireErrorCode;
 import dev.sluice.wire.bulkload.LoadMode;
@@ -51,6 +52,7 @@ public final class LoadWire {
             state.setFailureScope(report.ofNode() ? FailureScope.NODE : FailureScope.SOURCE);
         }
         state.setMessage(report.message());
+        state.setReason(report.reason());
         state.setManifestDigest(report.manifestDigest());
         state.setVerified(report.fullChecks());
         state.setChangeSequence(report.changeSequence());
@@ -77,7 +79,7 @@ public final class LoadWire {
                 state.getFilesTotal(),
                 error,
                 state.getFailureScope() == FailureScope.NODE,
-                message,
+                state.isSetReason() ? state.getReason() : LegacyReasons.ofMember(message),
                 state.getManifestDigest() == null ? "" : state.getManifestDigest(),
                 state.isVerified(),
                 state.getChangeSequence(),

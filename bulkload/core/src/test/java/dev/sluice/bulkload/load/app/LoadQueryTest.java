@@ -7,6 +7,7 @@ import dev.sluice.bulkload.load.LoadSource;
 import dev.sluice.bulkload.load.member.MemberReport;
 import dev.sluice.common.Ballot;
 import dev.sluice.common.HostPort;
+import dev.sluice.wire.bulkload.LoadReason;
 import dev.sluice.wire.bulkload.QueryBulkLoadResponse;
 import dev.sluice.wire.internal.MemberPhase;
 import java.util.List;
@@ -77,6 +78,7 @@ class LoadQueryTest {
     }
 
     private static MemberReport report(MemberPhase phase, long bytesDone, long bytesPerSecond) {
-        return new MemberReport(5, phase, bytesDone, 100, bytesPerSecond, 0, 2, null, false, "", "digest", false, 1, 1);
+        return new MemberReport(
+                5, phase, bytesDone, 100, bytesPerSecond, 0, 2, null, false, new LoadReason(), "digest", false, 1, 1);
     }
 }

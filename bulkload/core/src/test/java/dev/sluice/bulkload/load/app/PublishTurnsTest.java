@@ -9,6 +9,7 @@ import dev.sluice.common.Ballot;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.wire.bulkload.LoadMode;
+import dev.sluice.wire.bulkload.LoadReason;
 import dev.sluice.wire.internal.MemberPhase;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -248,6 +249,6 @@ class PublishTurnsTest {
     }
 
     private MemberReport report(long loadId, MemberPhase phase) {
-        return new MemberReport(loadId, phase, 0, 0, 0, 0, 0, null, false, "", "", true, ++sequence, 1);
+        return new MemberReport(loadId, phase, 0, 0, 0, 0, 0, null, false, new LoadReason(), "", true, ++sequence, 1);
     }
 }

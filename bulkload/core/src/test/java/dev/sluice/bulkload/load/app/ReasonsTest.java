@@ -9,15 +9,25 @@ import dev.sluice.bulkload.load.LoadOrder;
 import dev.sluice.bulkload.load.LoadPlan;
 import dev.sluice.bulkload.load.LoadSource;
 import dev.sluice.bulkload.load.member.InactiveMemberState;
+import dev.sluice.bulkload.load.member.LoadRetryBackoff;
+import dev.sluice.bulkload.load.member.MemberLoad;
 import dev.sluice.bulkload.load.member.MemberReport;
 import dev.sluice.bulkload.load.member.MemberState;
+import dev.sluice.bulkload.load.member.NodeDelayReasons;
+import dev.sluice.bulkload.load.member.SlotObstacle;
 import dev.sluice.bulkload.load.member.StagingInProgress;
+import dev.sluice.bulkload.load.wire.LoadWire;
 import dev.sluice.bulkload.throttle.ThrottleState;
 import dev.sluice.bulkload.throttle.ThrottleState.Reason;
 import dev.sluice.common.Ballot;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
+import dev.sluice.common.view.LegacyReasons;
+import dev.sluice.common.view.ReasonKind;
+import dev.sluice.wire.bulkload.LoadReason;
+import dev.sluice.wire.bulkload.QueryBulkLoadResponse;
 import dev.sluice.wire.internal.LoadGoal;
+import dev.sluice.wire.internal.MemberLoadState;
 import dev.sluice.wire.internal.MemberPhase;
 import java.io.IOException;
 import java.io.InputStream;
@@ -31,9 +41,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -52,6 +64,73 @@ class ReasonsTest {
     private static final FileTotals TOTALS = new FileTotals("digest", 2, 100);
     private static final ManifestPin PIN = new ManifestPin("digest", 2, 100, true);
     private static final LoadError ERROR = new LoadError(ErrorCode.ERR_DISK_INSUFFICIENT, "/data: disk full");
+    private static final NodeDelayReasons NO_CPU = new NodeDelayReasons(0, SlotObstacle.NONE, 0, null, null, true);
+    private static final NodeDelayReasons BEHIND =
+            new NodeDelayReasons(7, new SlotObstacle(5, List.of(2, 3)), 2, null, null, false);
+
+    @Test
+    void throttlesReachTheStatusWithTheirNumbers() {
+        assertThat(reasonOf(throttled(Reason.MAX)))
+                .extracting(LoadReason::getKind, LoadReason::getNumbers)
+                .containsExactly("bandwidth_limit", Map.of("limit_bytes_per_second", 16_777_216L, "percent", 37L));
+        LoadReason adaptive = reasonOf(throttled(Reason.FLOOR));
+        assertThat(adaptive.getKind()).isEqualTo("adaptive_throttle");
+        assertThat(adaptive.getNumbers()).containsEntry("read_p99_us", 4_100L).containsEntry("baseline_p99_us", 1_000L);
+        assertThat(Stream.of("fetching", "verifying", "waiting", "paused")
+                        .map(state -> reasonOf(delayed(state, NO_CPU)).getKind()))
+                .containsExactly("cpu_budget", "cpu_budget", "slot_queue", "paused");
+    }
+
+    @Test
+    void aThrottleBeyondTheListedPartitionsIsReported() {
+        assertThat(status(512, LoadWire.wire(throttled(Reason.MAX))).getReasons())
+                .hasSize(16 * 2 + 1)
+                .last()
+                .extracting(LoadReason::getKind, LoadReason::getPartition)
+                .containsExactly("bandwidth_limit", 511);
+    }
+
+    @Test
+    void onlyVisibleAppsAreNamed() {
+        MemberReport report = delayed("waiting", BEHIND);
+        assertThat(reasonOf(report).getText()).endsWith("7 ahead in the queue, behind app #2 and app 'orders'");
+        assertThat(reasonOf(report).getNumbers()).isEqualTo(Map.of("ahead", 7L, "slots", 5L, "crashes", 2L));
+        assertThat(report.message()).endsWith("7 ahead in the queue, behind app #2 and app #3");
+    }
+
+    @Test
+    void theTextOfOldServersGivesTheSameReasons() {
+        for (NodeDelayReasons node :
+                List.of(NodeDelayReasons.NONE, NO_CPU, BEHIND, throttle(Reason.MAX), throttle(Reason.HOLDS))) {
+            for (String state : replicas().keySet()) {
+                MemberLoadState sent = LoadWire.wire(delayed(state, node));
+                QueryBulkLoadResponse reply = status(2, sent);
+                assertOldLeaderSaysTheSame(reply);
+                sent.unsetReason();
+                assertThat(withoutNumbers(status(2, sent).getReasons())).isEqualTo(withoutNumbers(reply.getReasons()));
+            }
+        }
+        assertOldLeaderSaysTheSame(
+                new LoadQuery("users", 3, node -> false, gpid -> true, gpid -> Map.of(N3, 9L), gpid -> Map.of())
+                        .of(load(new AppPhase.Downloading(), group(null, N1)), new LoadReports(5)));
+    }
+
+    @Test
+    void aKindOfALaterReleasePassesThrough() {
+        LoadReason later =
+                new LoadReason().setKind("heat").setText("cools down").setNumbers(Map.of("degrees", 90L));
+        assertThat(reasonOf(report(5, MemberPhase.WAITING, null, later)))
+                .isEqualTo(later.deepCopy().setPartition(0).setNode(N2.toString()));
+    }
+
+    @Test
+    void theGuideListsEveryKind() throws IOException {
+        assertThat(Files.readString(GUIDE))
+                .contains(Stream.of(ReasonKind.values())
+                        .filter(kind -> kind != ReasonKind.UNKNOWN)
+                        .map(kind -> "`" + kind.reason("").getKind() + "`")
+                        .toList());
+    }
 
     @Test
     void everyReasonMatchesTheGoldenFile() throws IOException {
@@ -125,6 +204,11 @@ class ReasonsTest {
                         "downloading, throttled, " + reason.name().toLowerCase(Locale.ROOT),
                         hint(downloading(), Map.of(N2, throttled(reason))));
             }
+        }
+        for (String state : List.of("fetching", "verifying", "running full checks")) {
+            reasons.put(
+                    "downloading, CPU budget, " + state,
+                    hint(downloading(), Map.of(N1, report(staged()), N2, delayed(state, NO_CPU))));
         }
         reasons.put("downloading, silent", hint(downloading(), Map.of()));
         reasons.put("downloading, dead", hint(downloading(), Map.of(), false, true));
@@ -273,15 +357,57 @@ class ReasonsTest {
 
     private static MemberReport report(MemberState replica) {
         LoadError error = replica instanceof InactiveMemberState.Failed failed ? failed.error() : null;
-        return report(replica.loadId(), replica.phase(), error, replica.message());
+        return report(replica.loadId(), replica.phase(), error, replica.reason());
     }
 
     private static MemberReport throttled(Reason reason) {
-        ThrottleState throttle = new ThrottleState(16_777_216, reason, 4_100, 900, 1_000, true, 1_500, 30_000_000);
-        return report(5, MemberPhase.DOWNLOADING, null, "downloading (" + throttle.hint() + ")");
+        return delayed("fetching", throttle(reason));
     }
 
-    private static MemberReport report(long loadId, MemberPhase phase, @Nullable LoadError error, String message) {
-        return new MemberReport(loadId, phase, 37, 100, 0, 0, 2, error, error != null, message, "digest", false, 1, 1);
+    private static NodeDelayReasons throttle(Reason reason) {
+        ThrottleState throttle = new ThrottleState(16_777_216, reason, 4_100, 900, 1_000, true, 1_500, 30_000_000);
+        return new NodeDelayReasons(0, SlotObstacle.NONE, 0, throttle, null, false);
+    }
+
+    private static MemberReport delayed(String state, NodeDelayReasons node) {
+        MemberLoad load = new MemberLoad(
+                Objects.requireNonNull(replicas().get(state)), Optional.empty(), 0, LoadRetryBackoff.NONE);
+        MemberReport report = MemberReport.of(load, null, node, 1, 1);
+        return report(5, report.phase(), report.error(), report.reason());
+    }
+
+    /** The status of a load whose last partition has the report. The caller may see only app 3. */
+    private static QueryBulkLoadResponse status(int partitionCount, MemberLoadState second) {
+        PartitionLoad[] partitions = new PartitionLoad[partitionCount];
+        Arrays.fill(partitions, group(N1, N1, N2));
+        LoadReports reports = new LoadReports(5);
+        reports.recordGroupReport(
+                partitionCount - 1, BALLOT, 5, Map.of(N1, report(staged()), N2, LoadWire.report(second)));
+        return new LoadQuery("users", 3, node -> true, gpid -> true, gpid -> Map.of(), gpid -> Map.of())
+                .of(
+                        load(new AppPhase.Downloading(), partitions),
+                        reports,
+                        id -> Optional.of("orders").filter(name -> id == 3));
+    }
+
+    private static LoadReason reasonOf(MemberReport report) {
+        return status(1, LoadWire.wire(report)).getReasons().get(0);
+    }
+
+    private static List<String> withoutNumbers(List<LoadReason> reasons) {
+        return reasons.stream()
+                .filter(LoadReason::isSetPartition)
+                .map(each -> each.getKind() + " " + each.getPartition() + " " + each.getNode() + " " + each.getText())
+                .toList();
+    }
+
+    private static void assertOldLeaderSaysTheSame(QueryBulkLoadResponse reply) {
+        QueryBulkLoadResponse old = reply.deepCopy();
+        old.unsetReasons();
+        assertThat(withoutNumbers(LegacyReasons.of(old))).isEqualTo(withoutNumbers(reply.getReasons()));
+    }
+
+    private static MemberReport report(long loadId, MemberPhase phase, @Nullable LoadError error, LoadReason reason) {
+        return new MemberReport(loadId, phase, 37, 100, 0, 0, 2, error, error != null, reason, "digest", false, 1, 1);
     }
 }

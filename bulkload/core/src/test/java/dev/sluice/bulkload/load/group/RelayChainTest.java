@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.bulkload.load.member.MemberReport;
 import dev.sluice.bulkload.transfer.DownloadSource;
 import dev.sluice.common.HostPort;
+import dev.sluice.wire.bulkload.LoadReason;
 import dev.sluice.wire.internal.MemberPhase;
 import java.util.Map;
 import java.util.TreeMap;
@@ -62,6 +63,6 @@ class RelayChainTest {
     }
 
     private static MemberReport report(MemberPhase phase, long bytesDone) {
-        return new MemberReport(LOAD, phase, bytesDone, 100, 0, 0, 1, null, false, "", "", false, 1, 1);
+        return new MemberReport(LOAD, phase, bytesDone, 100, 0, 0, 1, null, false, new LoadReason(), "", false, 1, 1);
     }
 }
