@@ -926,3 +926,71 @@ struct KeepEpochResponse {
     2: string hint;                  // with ERR_OK: why the epoch is not on the disk of every member; empty if it is
     3: optional bool storing;        // the copies are being made: the same request waits for them again
 }
+
+// RPC_WATCH_KEYS is Sluice's own: one replica counts its traffic by key. Older servers have no handler for it.
+/** Internal: not part of the Java API, and may change in any release. */
+struct WatchKeysRequest {
+    1: base.WireGpid pid = {};
+    2: i64 watchId;                  // positive, chosen by the client
+    3: i32 lifetimeSeconds;          // starts a watch; 0 ends it, and returns its counts
+}
+
+/** Internal: not part of the Java API, and may change in any release. */
+enum KeyMeasure {
+    READS = 0,
+    WRITES = 1,
+    READ_BYTES = 2,
+    WRITE_BYTES = 3
+}
+
+/** Internal: not part of the Java API, and may change in any release. */
+struct CountedKey {
+    1: base.Blob prefix = {};
+    2: bool truncated;
+    3: i64 keyHash;                  // of the whole key
+    4: i64 amount;                   // a lower bound
+    5: i64 requests;                 // those that make up the amount
+}
+
+/** Internal: not part of the Java API, and may change in any release. */
+struct KeyTraffic {
+    1: KeyMeasure measure;
+    2: i64 amount;
+    3: i64 requests;
+    4: i64 distinctKeys;             // an estimate, which saturates
+    5: list<CountedKey> heaviest = [];  // in descending order
+    6: i64 throttled;                // requests that a throttle of the app has delayed or rejected
+}
+
+/** Internal: not part of the Java API, and may change in any release. */
+struct WatchKeysResponse {
+    1: base.WireErrorCode err = {};
+    2: list<KeyTraffic> traffic = [];
+}
+
+/** Internal: not part of the Java API, and may change in any release. */
+enum HotkeyType {
+    READ = 0,
+    WRITE = 1
+}
+
+/** Internal: not part of the Java API, and may change in any release. */
+enum DetectAction {
+    START = 0,
+    STOP = 1,
+    QUERY = 2
+}
+
+/** Internal: not part of the Java API, and may change in any release. */
+struct DetectHotkeyRequest {
+    1: HotkeyType type;
+    2: DetectAction action;
+    3: base.WireGpid pid = {};
+}
+
+/** Internal: not part of the Java API, and may change in any release. */
+struct DetectHotkeyResponse {
+    1: base.WireErrorCode err = {};
+    2: optional string errHint;
+    3: optional string hotkeyResult;
+}

@@ -15,6 +15,7 @@ import dev.sluice.shell.commands.app.CompactionCommands;
 import dev.sluice.shell.commands.app.DataCommands;
 import dev.sluice.shell.commands.app.EnvCommands;
 import dev.sluice.shell.commands.app.EpochCommands;
+import dev.sluice.shell.commands.app.HotKeysCommand;
 import dev.sluice.shell.commands.app.ScanCommands;
 import dev.sluice.shell.commands.app.ScrubCommand;
 import dev.sluice.shell.commands.bulkload.LoadCommands;
@@ -73,7 +74,7 @@ final class Shell {
         add(Topic.REPAIR, OperationCommands.all());
         add(Topic.APPS, AppCommands.all());
         add(Topic.APPS, AppSettingCommands.all());
-        add(Topic.APPS, List.of(new AppStatCommand()));
+        add(Topic.APPS, List.of(new AppStatCommand(), new HotKeysCommand()));
         add(Topic.APPS, EnvCommands.all()).forEach(AppArgument::addAsSelection);
         add(Topic.REPAIR, CompactionCommands.all());
         add(Topic.REPAIR, List.of(new ScrubCommand()));

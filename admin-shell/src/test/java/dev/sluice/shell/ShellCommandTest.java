@@ -51,6 +51,13 @@ class ShellCommandTest {
     }
 
     @Test
+    void hotKeysNamesAServerThatCannotCount() {
+        assertThat(run("hot_keys --app orders --seconds 1")).isEqualTo(1);
+        assertThat(err.toString()).contains(server.address() + "=upgrade this server");
+        assertThat(out).hasToString("");
+    }
+
+    @Test
     void printedRowsCanBePastedBack() {
         String key = "\"a\\\" : \\\"b\"";
         String value = "\"{\\\"path\\\":\\\"c:\\\\\\\"}\"";

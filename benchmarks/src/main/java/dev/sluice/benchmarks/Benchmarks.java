@@ -6,6 +6,7 @@ import dev.sluice.benchmarks.data.DataBenchmark;
 import dev.sluice.benchmarks.large.LargeBenchmark;
 import dev.sluice.benchmarks.load.CheckpointBenchmark;
 import dev.sluice.benchmarks.load.DailyBenchmark;
+import dev.sluice.benchmarks.load.HotKeysBenchmark;
 import dev.sluice.benchmarks.load.LoadBenchmark;
 import dev.sluice.benchmarks.load.MonthBenchmark;
 import dev.sluice.benchmarks.load.ScrubBenchmark;
@@ -32,6 +33,7 @@ import picocli.CommandLine.Command;
             VisibleBenchmark.class,
             CheckpointBenchmark.class,
             ScrubBenchmark.class,
+            HotKeysBenchmark.class,
             MonthBenchmark.class,
             DailyBenchmark.class,
             SwitchBenchmark.class,

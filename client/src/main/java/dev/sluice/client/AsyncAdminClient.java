@@ -103,6 +103,10 @@ public final class AsyncAdminClient {
         return new AsyncCheckpoints(calls);
     }
 
+    AdminCalls calls() {
+        return calls;
+    }
+
     // Apps
 
     /**

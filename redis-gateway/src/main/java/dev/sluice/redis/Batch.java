@@ -195,6 +195,7 @@ final class Batch implements Reads {
                         ? 0
                         : value.length + ROW_OVERHEAD + (hasOwnSortKeys ? entity.sortKey(i).length : 0);
             }
+            (size > 0 ? worker.metrics.hits : worker.metrics.misses).increment();
             succeed(entity, size);
         }
     }
@@ -461,8 +462,19 @@ final class Batch implements Reads {
         }
     }
 
+    /** Whether a read of the command with this index has failed or timed out. */
+    boolean hasFailed(int index) {
+        Entry entry = entries.get(index);
+        return hasFailures
+                && slots.subList(entry.firstSlot, endSlot(entry)).stream().anyMatch(slot -> slot.error != null);
+    }
+
+    private int endSlot(Entry entry) {
+        return entry.index + 1 < entries.size() ? entries.get(entry.index + 1).firstSlot : slots.size();
+    }
+
     private void release(Entry entry) {
-        int end = entry.index + 1 < entries.size() ? entries.get(entry.index + 1).firstSlot : slots.size();
+        int end = endSlot(entry);
         for (int i = entry.firstSlot; i < end; i++) {
             slots.get(i).result = null;
         }

@@ -1,6 +1,8 @@
 package dev.sluice.redis;
 
 import dev.sluice.common.time.EventLoop;
+import dev.sluice.redis.command.Call;
+import dev.sluice.redis.command.ServerStats;
 import dev.sluice.redis.command.Session;
 import dev.sluice.redis.command.Step;
 import dev.sluice.redis.command.WriteStep;
@@ -16,8 +18,10 @@ import io.netty.channel.socket.ChannelInputShutdownEvent;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.Iterator;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,6 +53,9 @@ final class Connection extends ChannelInboundHandlerAdapter
     /** Longer than a round trip within a region. A more distant client that has gone is noticed at a later reply. */
     private static final long PROBE_MS = 20;
 
+    /** The commands of a batch are slow together. One batch must not fill the slow log, except with failures. */
+    private static final int SLOW_PER_BATCH_MAX = 16;
+
     /**
      * A client that has gone looks like one that has only closed its sending side, until it is sent data: it then resets the connection,
      * and the next write fails. So only one command runs after the end of the input, and its reply is sent in two writes.
@@ -59,10 +66,10 @@ final class Connection extends ChannelInboundHandlerAdapter
         PROBING
     }
 
-    /** When input arrived: by {@link #waitedMs}, and for the {@link WriteDeadline}. */
-    private record Arrival(long forReads, WriteDeadline.Arrival forWrites) {}
+    /** When input arrived: by {@link #waitedMs}, for the {@link WriteDeadline}, and for statistics. */
+    private record Arrival(long forReads, WriteDeadline.Arrival forWrites, long nanos) {}
 
-    private record Pending(Step step, long bytes, Arrival arrival) {}
+    private record Pending(Step step, @Nullable Call call, long bytes, Arrival arrival) {}
 
     @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Chunk(byte[] input, Arrival arrival) {}
@@ -107,7 +114,7 @@ final class Connection extends ChannelInboundHandlerAdapter
      */
     private long waitedMs;
 
-    private Arrival parsedArrival = new Arrival(0, new WriteDeadline.Arrival(0, 0));
+    private Arrival parsedArrival = new Arrival(0, new WriteDeadline.Arrival(0, 0), 0);
     private boolean wasAuthenticated;
     private boolean isAborted;
     private boolean isAdvancing;
@@ -147,6 +154,8 @@ final class Connection extends ChannelInboundHandlerAdapter
         authentication.cancel();
         onClosed();
         unparsed.clear();
+        // A client with a shorter timeout than ours leaves without its replies.
+        recordEnd(pending.size(), index -> false);
         pending.clear();
         if (running != null) {
             dropReads(running, 0);
@@ -203,8 +212,11 @@ final class Connection extends ChannelInboundHandlerAdapter
         ByteBuf in = (ByteBuf) message;
         try {
             account.onReceived(in.readableBytes());
-            Arrival arrival =
-                    new Arrival(waitedMs, deadline.onInput(in.readableBytes(), pending.isEmpty(), worker.loop.nowMs()));
+            worker.metrics.requestBytes.add(in.readableBytes());
+            Arrival arrival = new Arrival(
+                    waitedMs,
+                    deadline.onInput(in.readableBytes(), pending.isEmpty(), worker.loop.nowMs()),
+                    worker.loop.nowNanos());
             while (in.isReadable() && !isEnding) {
                 int length =
                         Math.min(in.readableBytes(), session.mayWrite() ? WRITER_CHUNK_BYTES : worker.input.length);
@@ -415,7 +427,7 @@ final class Connection extends ChannelInboundHandlerAdapter
     }
 
     private void enqueue(Step step, long bytes) {
-        pending.add(new Pending(step, bytes, parsedArrival));
+        pending.add(new Pending(step, session.takeCall(), bytes, parsedArrival));
         pendingBytes += bytes;
     }
 
@@ -593,6 +605,7 @@ final class Connection extends ChannelInboundHandlerAdapter
         isAdvancing = wasAdvancing;
         settle();
         releaseAdmission();
+        recordEnd(answered, batch::hasFailed);
         for (int i = 0; i < answered && !pending.isEmpty(); i++) {
             Pending done = pending.remove();
             pendingBytes -= done.bytes();
@@ -610,6 +623,29 @@ final class Connection extends ChannelInboundHandlerAdapter
             batchCommands = answered;
         } else if (answered >= batchCommands) {
             batchCommands = Math.min(flow.limits().pipelineCommands(), isSmall ? 8 * answered : answered);
+        }
+    }
+
+    /** Adds the first pending commands to the statistics and the slow log. */
+    private void recordEnd(int count, IntPredicate hasFailedRead) {
+        ServerStats stats = worker.metrics.stats;
+        long nowNanos = worker.loop.nowNanos();
+        int slow = 0;
+        Iterator<Pending> ended = pending.iterator();
+        for (int i = 0; i < count && ended.hasNext(); i++) {
+            Pending next = ended.next();
+            Call call = next.call();
+            if (call == null) {
+                continue;
+            }
+            long micros = (nowNanos - next.arrival().nanos()) / 1000;
+            stats.count(call, micros);
+            if (stats.slowLog().isSlow(call, micros)
+                    && (slow++ < SLOW_PER_BATCH_MAX
+                            || hasFailedRead.test(i)
+                            || (next.step() instanceof WriteStep write && write.hasFailed()))) {
+                stats.slowLog().add(call, micros, channel.remoteAddress(), session.clientName());
+            }
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.sluice.redis;
 
 import dev.sluice.common.metrics.Metrics;
+import dev.sluice.redis.command.ServerStats;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -18,6 +19,12 @@ final class Connections {
         metrics.gauge("redis_connections", "Open client connections.", this::count);
         refused = metrics.counter(
                 "redis_refused_connections", "Connections refused or closed because of connections_max.");
+    }
+
+    void addTo(ServerStats stats) {
+        stats.add("Clients", "connected_clients", this::count);
+        stats.add("Clients", "maxclients", () -> countMax);
+        stats.add("Stats", "rejected_connections", refused::sum);
     }
 
     synchronized int count() {

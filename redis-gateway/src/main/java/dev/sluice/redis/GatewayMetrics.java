@@ -2,6 +2,7 @@ package dev.sluice.redis;
 
 import dev.sluice.common.metrics.LatencyMeter;
 import dev.sluice.common.metrics.Metrics;
+import dev.sluice.redis.command.ServerStats;
 import java.util.concurrent.atomic.LongAdder;
 
 /** The counters of a gateway. */
@@ -17,8 +18,13 @@ final class GatewayMetrics {
     final LongAdder batchReads;
     final LongAdder replyBytes;
     final LatencyMeter latency;
+    final LongAdder requestBytes = new LongAdder();
+    final LongAdder hits = new LongAdder();
+    final LongAdder misses = new LongAdder();
+    final ServerStats stats;
 
-    GatewayMetrics(Metrics metrics) {
+    GatewayMetrics(Metrics metrics, ServerStats stats) {
+        this.stats = stats;
         commands = metrics.counter("redis_commands", "Commands received.");
         invalidCommands = metrics.counter(
                 "redis_refused_commands", "Commands refused as writes, unknown, invalid or unauthenticated.");
@@ -37,5 +43,11 @@ final class GatewayMetrics {
         replyBytes = metrics.counter("redis_reply_bytes", "Bytes of replies.");
         latency = metrics.latency(
                 "redis_read_latency", "Time that a group of pipelined commands waited for the cluster.");
+        stats.add("Stats", "total_commands_processed", commands::sum);
+        stats.add("Stats", "total_net_input_bytes", requestBytes::sum);
+        stats.add("Stats", "total_net_output_bytes", replyBytes::sum);
+        stats.add("Stats", "keyspace_hits", hits::sum);
+        stats.add("Stats", "keyspace_misses", misses::sum);
+        stats.add("Stats", "evicted_clients", evicted::sum);
     }
 }

@@ -74,6 +74,11 @@ public final class GatewayOptions {
             .doc(
                     "How long a command waits for the cluster, from its arrival and including retries. Keep it well above node_grace_ms, so that reads outlast a failover.");
 
+    public static final Option<Long> SLOW_COMMAND_MS = Options.milliseconds(SECTION, "slow_command_ms")
+            .defaultValue(10L)
+            .range(0L, 1_000L)
+            .doc("SLOWLOG records the commands that take at least this long, from their arrival to their reply.");
+
     public static final Option<Boolean> ALLOW_WRITES = Options.bool(SECTION, "allow_writes")
             .defaultValue(false)
             .doc("Whether clients may write, with the rights of the gateway's user.");

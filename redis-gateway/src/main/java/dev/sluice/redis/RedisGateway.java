@@ -29,6 +29,7 @@ import dev.sluice.redis.command.Cursors;
 import dev.sluice.redis.command.KeyCount;
 import dev.sluice.redis.command.Keyspace;
 import dev.sluice.redis.command.ReadProbe;
+import dev.sluice.redis.command.ServerStats;
 import dev.sluice.redis.command.Session;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
@@ -96,7 +97,7 @@ public final class RedisGateway implements AutoCloseable {
         flow = new FlowControl(limits, Runtime.getRuntime().maxMemory() / 4, clock);
         metrics.gauge("redis_memory_bytes", "Memory of the requests and replies of all connections.", flow::bytes);
         connections = new Connections(config.get(GatewayOptions.CONNECTIONS_MAX), metrics);
-        GatewayMetrics counters = new GatewayMetrics(metrics);
+        GatewayMetrics counters = new GatewayMetrics(metrics, newStats(config, clock));
         TlsMetrics.register(
                 metrics,
                 Stream.of(security.forClients(), security.forCluster())
@@ -156,6 +157,15 @@ public final class RedisGateway implements AutoCloseable {
                             timeoutMs,
                             writeTimeoutMs)));
         }
+    }
+
+    private ServerStats newStats(Config config, Clock clock) {
+        ServerStats stats = new ServerStats(config.get(GatewayOptions.SLOW_COMMAND_MS), clock);
+        connections.addTo(stats);
+        stats.add("Stats", "total_connections_received", lastId::get);
+        stats.add("Memory", "used_memory", flow::bytes);
+        stats.add("Memory", "maxmemory", flow::bytesMax);
+        return stats;
     }
 
     static ClientOptions clientOptions(int timeoutMs) {
@@ -270,6 +280,7 @@ public final class RedisGateway implements AutoCloseable {
         }
         Session session = new Session(
                 worker.commands,
+                worker.metrics.stats,
                 security.passwords(),
                 id,
                 flow.limits().requestBytes(),

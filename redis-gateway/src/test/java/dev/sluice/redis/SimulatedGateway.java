@@ -13,6 +13,7 @@ import dev.sluice.redis.command.Cursors;
 import dev.sluice.redis.command.KeyCount;
 import dev.sluice.redis.command.Keyspace;
 import dev.sluice.redis.command.Passwords;
+import dev.sluice.redis.command.ServerStats;
 import dev.sluice.redis.command.Session;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -78,7 +79,7 @@ final class SimulatedGateway implements EventLoop, AutoCloseable {
                 this,
                 keyspace,
                 commands,
-                new GatewayMetrics(metrics),
+                new GatewayMetrics(metrics, new ServerStats(GatewayOptions.SLOW_COMMAND_MS.defaultValue(), this)),
                 new ResendWarning(warnings::add),
                 TIMEOUT_MS,
                 writeTimeoutMs);
@@ -168,7 +169,12 @@ final class SimulatedGateway implements EventLoop, AutoCloseable {
         private Client(String commands) {
             unsent = Unpooled.wrappedBuffer(commands.getBytes(UTF_8));
             Session session = new Session(
-                    worker.commands, Passwords.NONE, 1, flow.limits().requestBytes(), () -> {});
+                    worker.commands,
+                    worker.metrics.stats,
+                    Passwords.NONE,
+                    1,
+                    flow.limits().requestBytes(),
+                    () -> {});
             channel.pipeline().addLast(this, new Connection(channel, worker, connections, flow, session));
             channel.pipeline().fireChannelActive();
         }

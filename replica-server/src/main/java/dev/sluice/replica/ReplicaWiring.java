@@ -16,6 +16,7 @@ import dev.sluice.common.time.Clock;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.common.time.LocalTimeZone;
 import dev.sluice.replica.admin.DiskInfoHandler;
+import dev.sluice.replica.admin.HotKeyHandlers;
 import dev.sluice.replica.admin.ReplicaCommands;
 import dev.sluice.replica.admin.ReplicaInfoHandlers;
 import dev.sluice.replica.checkpoint.NodeCheckpoints;
@@ -252,6 +253,7 @@ public record ReplicaWiring(
         readers.set(clients);
         PartitionSizeHandler.register(handlers, replicas, world.clock(), reads);
         PrefetchHandler.register(handlers, replicas);
+        new HotKeyHandlers(replicas).register(handlers);
         PortProbes.register(handlers);
         DiskInfoHandler.register(handlers, replicas, world.disks());
         ReplicaInfoHandlers.register(handlers, replicas, world.disks(), world.files());

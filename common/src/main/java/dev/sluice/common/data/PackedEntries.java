@@ -91,6 +91,12 @@ public final class PackedEntries {
 
         /** Returns a copy of the next entry, or null if it is absent. Throws {@link IllegalArgumentException} if there is no such entry. */
         public byte @Nullable [] next() {
+            int length = skip();
+            return length < 0 ? null : Arrays.copyOfRange(chunk, at - length, at);
+        }
+
+        /** Like {@link #next}, but returns only the entry's length, or -1 if it is absent. */
+        public int skip() {
             if (at == chunk.length && chunks.hasNext()) {
                 chunk = chunks.next().bytes();
                 at = 0;
@@ -105,12 +111,11 @@ public final class PackedEntries {
                 }
             }
             if (number == 0) {
-                return null;
+                return -1;
             }
             require(number - 1 <= chunk.length - at);
-            int from = at;
             at += (int) (number - 1);
-            return Arrays.copyOfRange(chunk, from, at);
+            return (int) (number - 1);
         }
 
         private static void require(boolean isWellFormed) {

@@ -17,6 +17,8 @@ import dev.sluice.wire.admin.CreateAppResponse;
 import dev.sluice.wire.admin.DddDiagnoseRequest;
 import dev.sluice.wire.admin.DddDiagnoseResponse;
 import dev.sluice.wire.admin.DeleteBackupRequest;
+import dev.sluice.wire.admin.DetectHotkeyRequest;
+import dev.sluice.wire.admin.DetectHotkeyResponse;
 import dev.sluice.wire.admin.DrainNodeRequest;
 import dev.sluice.wire.admin.DrainNodeResponse;
 import dev.sluice.wire.admin.DropAppRequest;
@@ -86,6 +88,8 @@ import dev.sluice.wire.admin.StartRecoveryResponse;
 import dev.sluice.wire.admin.StartRestoreRequest;
 import dev.sluice.wire.admin.UpdateAppEnvRequest;
 import dev.sluice.wire.admin.UpdateAppEnvResponse;
+import dev.sluice.wire.admin.WatchKeysRequest;
+import dev.sluice.wire.admin.WatchKeysResponse;
 import dev.sluice.wire.bulkload.ClearBulkLoadStateRequest;
 import dev.sluice.wire.bulkload.ClearBulkLoadStateResponse;
 import dev.sluice.wire.bulkload.ControlBulkLoadRequest;
@@ -289,6 +293,12 @@ public final class AdminRpcs {
 
     public static final Rpc<QueryDiskInfoRequest, QueryDiskInfoResponse> QUERY_DISK_INFO =
             new Rpc<>("RPC_QUERY_DISK_INFO", QueryDiskInfoRequest::new, QueryDiskInfoResponse::new);
+
+    public static final Rpc<WatchKeysRequest, WatchKeysResponse> WATCH_KEYS =
+            new Rpc<>("RPC_WATCH_KEYS", WatchKeysRequest::new, WatchKeysResponse::new);
+
+    public static final Rpc<DetectHotkeyRequest, DetectHotkeyResponse> DETECT_HOTKEY =
+            new Rpc<>("RPC_DETECT_HOTKEY", DetectHotkeyRequest::new, DetectHotkeyResponse::new);
 
     public static final Rpc<QueryReplicaInfoRequest, QueryReplicaInfoResponse> QUERY_REPLICA_INFO =
             new Rpc<>("RPC_QUERY_REPLICA_INFO", QueryReplicaInfoRequest::new, QueryReplicaInfoResponse::new);

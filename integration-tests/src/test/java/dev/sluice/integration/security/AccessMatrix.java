@@ -128,6 +128,7 @@ final class AccessMatrix {
             of(READERS, "count key"),
             of(READERS, "full_scan"),
             of(READERS, "count_data"),
+            of(READERS, "hot_keys -a $APP --seconds 1"),
             of(EVERYONE, "hash key"),
             // Loads
             of(ADMINISTRATORS, LOAD + " --mode replace --discard-writes --watch"),

@@ -65,7 +65,7 @@ final class RedisGatewayAccessTest {
                             own.key().toString());
                     RespClient redis = new RespClient(tls.createSocket("127.0.0.1", gateway.port()))) {
                 await().until(() -> gateway.healthStatus() == 200);
-                for (String command : List.of("HGETALL", "KEYS", "INFO", "ECHO", "NOSUCH")) {
+                for (String command : List.of("HGETALL", "KEYS", "INFO", "SLOWLOG", "ECHO", "NOSUCH")) {
                     assertThat(redis.ask(command, "open:key")).startsWith("-NOAUTH ");
                 }
                 assertThat(redis.ask("HELLO", "3")).startsWith("-NOAUTH ");

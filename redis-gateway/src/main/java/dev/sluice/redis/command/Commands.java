@@ -29,9 +29,14 @@ public final class Commands {
 
     /** The arity of each subcommand, by command. */
     private static final Map<String, Map<String, Integer>> SUBCOMMANDS = Map.of(
-            "client", Map.of("id", 2, "getname", 2, "setname", 3, "setinfo", 4),
-            "config", Map.of("get", -3),
-            "command", Map.of("count", 2, "docs", -2, "info", -2, "list", 2));
+            "client",
+            Map.of("id", 2, "getname", 2, "setname", 3, "setinfo", 4),
+            "config",
+            Map.of("get", -3),
+            "slowlog",
+            Map.of("get", -2, "len", 2, "reset", 2),
+            "command",
+            Map.of("count", 2, "docs", -2, "info", -2, "list", 2));
 
     /** What a command does at the moment it is accepted. */
     interface Action {
@@ -130,12 +135,21 @@ public final class Commands {
         local("ping", -1, Kind.LOCAL, (session, args) -> ServerCommands.ping(args));
         local("echo", 2, Kind.LOCAL, (session, args) -> reads -> out -> out.bulk(args.get(1)));
         local("select", 2, Kind.LOCAL, (session, args) -> ServerCommands.select(args));
-        local("info", -1, Kind.LOCAL, (session, args) -> ServerCommands.info(args, () -> keyCount.recent(keyspace)));
+        local(
+                "info",
+                -1,
+                Kind.LOCAL,
+                (session, args) -> ServerCommands.info(args, session.stats, () -> keyCount.recent(keyspace)));
         local("time", 1, Kind.LOCAL, (session, args) -> ServerCommands.time(clock));
         local("role", 1, Kind.LOCAL, (session, args) -> ServerCommands.role());
         local("readonly", 1, Kind.LOCAL, (session, args) -> Session.OK);
         local("readwrite", 1, Kind.LOCAL, (session, args) -> Session.OK);
-        local("config", -2, Kind.LOCAL, (session, args) -> ServerCommands.config(args));
+        local("config", -2, Kind.LOCAL, (session, args) -> ServerCommands.config(args, session.stats.slowLog()));
+        local(
+                "slowlog",
+                -2,
+                Kind.LOCAL,
+                (session, args) -> session.stats.slowLog().command(args, keyspace));
         local("command", -1, Kind.LOCAL, (session, args) -> ServerCommands.command(args, byName));
         local("client", -2, Kind.LOCAL, Session::client);
         local("unwatch", 1, Kind.LOCAL, (session, args) -> Session.OK);

@@ -117,6 +117,15 @@ public final class Keyspace {
                 + "' names no app: expected APP:HASH_KEY, or a gateway that was started with --app");
     }
 
+    /** Returns the app that a key names, if any. */
+    Optional<String> findApp(byte[] key) {
+        try {
+            return Optional.of(resolve(key).table().name());
+        } catch (CommandException | IllegalArgumentException namesNoApp) {
+            return Optional.empty();
+        }
+    }
+
     private static int indexOfColon(byte[] key) {
         for (int i = 0; i < key.length; i++) {
             if (key[i] == ':') {

@@ -7,12 +7,12 @@ import dev.sluice.common.time.Clock;
 import dev.sluice.redis.resp.ReplyWriter;
 import java.util.Collections;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -23,15 +23,7 @@ final class ServerCommands {
     /** The version of Redis that has all served commands. Clients choose features by it. */
     static final String REDIS_VERSION = "7.4.0";
 
-    private static final List<String> INFO_SECTIONS = List.of(
-            "# Server\r\nredis_version:" + REDIS_VERSION + "\r\nserver_name:sluice\r\nredis_mode:standalone\r\n",
-            "# Persistence\r\nloading:0\r\n",
-            "# Replication\r\nrole:master\r\nconnected_slaves:0\r\n",
-            "# Cluster\r\ncluster_enabled:0\r\n");
-
     private static final Set<String> ALL_SECTIONS = Set.of("all", "default", "everything");
-    private static final Map<String, String> SETTINGS =
-            new TreeMap<>(Map.of("appendonly", "no", "databases", "1", "save", ""));
 
     private ServerCommands() {}
 
@@ -70,21 +62,18 @@ final class ServerCommands {
         return out -> out.integer(keys.get());
     }
 
-    static Step info(Arguments args, Supplier<CompletableFuture<OptionalLong>> keyCount) {
+    static Step info(Arguments args, ServerStats stats, Supplier<CompletableFuture<OptionalLong>> keyCount) {
         Set<String> wanted =
                 IntStream.range(1, args.size()).mapToObj(args::keyword).collect(Collectors.toSet());
         boolean wantsAll = wanted.isEmpty() || !Collections.disjoint(wanted, ALL_SECTIONS);
-        String text = INFO_SECTIONS.stream()
-                .filter(section -> wantsAll
-                        || wanted.contains(
-                                section.substring(2, section.indexOf('\r')).toLowerCase(Locale.ROOT)))
-                .collect(Collectors.joining("\r\n"));
+        Predicate<String> isWanted = section -> wantsAll || wanted.contains(section);
         if (!wantsAll && !wanted.contains("keyspace")) {
-            return reads -> out -> out.verbatim(text);
+            return reads -> out -> out.verbatim(stats.info(isWanted));
         }
         return reads -> {
             Supplier<OptionalLong> keys = reads.cached(keyCount);
             return out -> {
+                String text = stats.info(isWanted);
                 long count = keys.get().orElse(0);
                 out.verbatim(text + (text.isEmpty() ? "" : "\r\n") + "# Keyspace\r\n"
                         + (count == 0 ? "" : "db0:keys=" + count + ",expires=0,avg_ttl=0\r\n"));
@@ -92,8 +81,11 @@ final class ServerCommands {
         };
     }
 
-    static Step config(Arguments args) {
-        List<String> names = SETTINGS.keySet().stream()
+    static Step config(Arguments args, SlowLog slowLog) {
+        Map<String, String> settings = new TreeMap<>(Map.of("appendonly", "no", "databases", "1", "save", ""));
+        settings.put("slowlog-log-slower-than", Long.toString(slowLog.thresholdMicros));
+        settings.put("slowlog-max-len", Integer.toString(SlowLog.ENTRIES_MAX));
+        List<String> names = settings.keySet().stream()
                 .filter(name -> IntStream.range(2, args.size())
                         .anyMatch(at -> new Glob(args.keyword(at).getBytes(ISO_8859_1)).matches(name.getBytes(UTF_8))))
                 .toList();
@@ -101,7 +93,7 @@ final class ServerCommands {
             out.map(names.size());
             for (String name : names) {
                 out.bulk(name);
-                out.bulk(SETTINGS.getOrDefault(name, ""));
+                out.bulk(settings.getOrDefault(name, ""));
             }
         };
     }

@@ -20,6 +20,7 @@ public final class Session {
     /** A written key takes far more memory than its argument. */
     private static final int WRITTEN_KEYS_MAX = 100_000;
 
+    final ServerStats stats;
     private final Commands commands;
     private final Passwords passwords;
     private final long id;
@@ -37,14 +38,22 @@ public final class Session {
     /** Null outside a transaction. */
     private @Nullable List<Supplier<Step>> queued;
 
+    private final List<byte[]> firstQueuedKeys = new ArrayList<>();
+    private @Nullable Call lastCall;
     private long queuedBytes;
     private int queuedKeys;
     private boolean hasQueuedWrite;
     private boolean isAborted;
 
     public Session(
-            Commands commands, Passwords passwords, long id, long transactionBytesMax, Runnable onWrongPassword) {
+            Commands commands,
+            ServerStats stats,
+            Passwords passwords,
+            long id,
+            long transactionBytesMax,
+            Runnable onWrongPassword) {
         this.commands = commands;
+        this.stats = stats;
         this.passwords = passwords;
         this.id = id;
         this.transactionBytesMax = transactionBytesMax;
@@ -87,6 +96,17 @@ public final class Session {
         return queuedBytes;
     }
 
+    public String clientName() {
+        return name == null ? "" : new String(name, UTF_8);
+    }
+
+    /** Hands over the command that was just accepted; null if it was unknown, malformed or unauthenticated. */
+    public @Nullable Call takeCall() {
+        Call call = lastCall;
+        lastCall = null;
+        return call;
+    }
+
     /** Applies the request to this session, and returns the step that replies to it. */
     public Step accept(byte[][] request, long bytes) {
         Arguments args = new Arguments(request);
@@ -102,6 +122,8 @@ public final class Session {
         if (malformed != null) {
             return refuse(args, malformed);
         }
+        Call call = Call.of(command, args, queued != null);
+        lastCall = call;
         boolean writes = hasQueuedWrite || command.kind() == Commands.Kind.WRITE;
         if (writes
                 && queuedKeys + command.keyCount(args) > WRITTEN_KEYS_MAX
@@ -121,6 +143,11 @@ public final class Session {
                             + " bytes: split it, or use a pipeline without MULTI");
         }
         queued.add(() -> run(command, args));
+        for (byte[] key : call.keys) {
+            if (firstQueuedKeys.size() < Call.KEYS_MAX) {
+                firstQueuedKeys.add(key);
+            }
+        }
         queuedBytes += bytes;
         queuedKeys += command.keyCount(args);
         hasQueuedWrite = writes;
@@ -177,6 +204,7 @@ public final class Session {
             return Step.failing("ERR EXEC without MULTI");
         }
         boolean wasAborted = isAborted;
+        lastCall = new Call("exec", List.copyOf(firstQueuedKeys), queuedKeys - firstQueuedKeys.size(), !wasAborted);
         endTransaction();
         if (wasAborted) {
             return Step.failing("EXECABORT Transaction discarded because of previous errors.");
@@ -197,6 +225,7 @@ public final class Session {
         queued = null;
         queuedBytes = 0;
         queuedKeys = 0;
+        firstQueuedKeys.clear();
         hasQueuedWrite = false;
         isAborted = false;
     }

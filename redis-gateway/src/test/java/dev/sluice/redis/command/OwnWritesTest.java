@@ -23,7 +23,7 @@ final class OwnWritesTest {
             Clock clock = new SystemClock();
             Keyspace keyspace = new Keyspace(client, new SharedRoutes(client), "users", 10);
             Commands commands = Commands.withWrites(keyspace, new Cursors(), new KeyCount(clock), clock, () -> {});
-            Session session = new Session(commands, Passwords.NONE, 1, 1024, () -> {});
+            Session session = new Session(commands, new ServerStats(10, clock), Passwords.NONE, 1, 1024, () -> {});
             Table hedged = keyspace.table("users");
 
             WriteStep write = (WriteStep) accept(session, "MSET", "a", "b", "c", "d");

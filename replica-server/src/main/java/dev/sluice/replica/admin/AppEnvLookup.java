@@ -2,6 +2,7 @@ package dev.sluice.replica.admin;
 
 import dev.sluice.common.Gpid;
 import dev.sluice.common.rpc.RequestHeader;
+import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.rpc.server.RpcAuthorizer;
 import dev.sluice.common.security.AppAccess;
 import dev.sluice.replica.driver.Replica;
@@ -9,6 +10,8 @@ import dev.sluice.replica.driver.ReplicaView;
 import dev.sluice.replica.lifecycle.Replicas;
 import dev.sluice.replica.replication.RoleName;
 import dev.sluice.wire.admin.Command;
+import dev.sluice.wire.admin.DetectHotkeyRequest;
+import dev.sluice.wire.admin.WatchKeysRequest;
 import dev.sluice.wire.data.GetEntitiesRequest;
 import dev.sluice.wire.internal.AppDescription;
 import java.util.List;
@@ -24,6 +27,12 @@ public record AppEnvLookup(Replicas replicas) implements RpcAuthorizer.Apps {
         // The sender chooses the header, so it must not decide about a command that ignores it.
         if (request instanceof Command command) {
             return RpcAuthorizer.findAppId(command).map(this::envsOf).orElse(List.of());
+        }
+        if (request instanceof WatchKeysRequest watch) {
+            return List.of(envsOf(replicas.find(Wire.gpid(watch.getPid()))));
+        }
+        if (request instanceof DetectHotkeyRequest detect) {
+            return List.of(envsOf(replicas.find(Wire.gpid(detect.getPid()))));
         }
         if (request instanceof GetEntitiesRequest entities) {
             return entities.getParts().stream()

@@ -8,6 +8,7 @@ import dev.sluice.replica.mutation.Change.Mark;
 import dev.sluice.replica.mutation.Change.RowChange;
 import dev.sluice.replica.replication.RoleHost;
 import dev.sluice.replica.replication.Write;
+import dev.sluice.replica.traffic.KeyWatches;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +26,7 @@ final class ClientWrites {
     private final EventLoop loop;
     private final RoleHost replica;
     private final LongSupplier timeMs;
+    private final KeyWatches keys;
     private final ConcurrentLinkedQueue<Incoming> inbox = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean inboxScheduled = new AtomicBoolean();
     private final Map<Long, PendingClientWrite> unanswered = new HashMap<>();
@@ -36,7 +38,8 @@ final class ClientWrites {
     private record Incoming(List<RowChange> rows, PendingClientWrite writer) {}
 
     /** Creates the queue; {@code timeMs} gives the timestamps of mutations. */
-    ClientWrites(EventLoop loop, RoleHost replica, LongSupplier timeMs) {
+    ClientWrites(EventLoop loop, RoleHost replica, LongSupplier timeMs, KeyWatches keys) {
+        this.keys = keys;
         this.timeMs = timeMs;
         this.loop = loop;
         this.replica = replica;
@@ -44,6 +47,7 @@ final class ClientWrites {
 
     /** Thread-safe; {@code done} runs on the loop. */
     void add(List<RowChange> rows, BiConsumer<@Nullable Long, ErrorCode> done) {
+        keys.onRows(rows);
         add(new Incoming(rows, new PendingClientWrite(null, done)));
     }
 
@@ -94,6 +98,7 @@ final class ClientWrites {
     }
 
     void propose(List<Write> evaluated) {
+        evaluated.forEach(write -> keys.onRows(Objects.requireNonNull(write.rows())));
         evaluated.forEach(
                 write -> Objects.requireNonNull(unanswered.get(write.token())).onProposed());
         replica.perform(replica.role().onEvaluated(evaluated, loop.nowMs()));

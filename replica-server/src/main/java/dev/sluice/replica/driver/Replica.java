@@ -97,8 +97,14 @@ public final class Replica {
         RecentMutations recent = roleDriver.recentMutations();
         storage = new ReplicaStorage(
                 services.storage(), loop, directory, identity, opened, roleDriver, new StorageEvents());
-        replicator =
-                new Replicator(services, storage, roleDriver, opened.lineageBrokenAt(), this::applicableLoadId, report);
+        replicator = new Replicator(
+                services,
+                storage,
+                roleDriver,
+                requests.keys(),
+                opened.lineageBrokenAt(),
+                this::applicableLoadId,
+                report);
         maintenance = new ReplicaMaintenance(services.maintenance(), services.agreedClock(), storage, recent, report);
 
         EngineSlot slot = storage.slot();

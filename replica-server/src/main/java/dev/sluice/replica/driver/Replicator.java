@@ -22,6 +22,7 @@ import dev.sluice.replica.storage.Applier;
 import dev.sluice.replica.storage.OffLoop;
 import dev.sluice.replica.storage.ReplicaSettings;
 import dev.sluice.replica.storage.ReplicaStorage;
+import dev.sluice.replica.traffic.KeyWatches;
 import dev.sluice.wire.internal.PrepareReply;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -56,6 +57,7 @@ final class Replicator implements Effect.Handler {
             ReplicaServices services,
             ReplicaStorage storage,
             RoleDriver replica,
+            KeyWatches keys,
             long lineageBrokenAt,
             LongSupplier applicableLoadId,
             Runnable onReportChanged) {
@@ -67,7 +69,7 @@ final class Replicator implements Effect.Handler {
         this.replica = replica;
         this.onReportChanged = onReportChanged;
         this.lineage = new Lineage(replica.recentMutations(), storage.log(), lineageBrokenAt);
-        this.writes = new ClientWrites(loop, replica, services.agreedClock()::writeTimeMs);
+        this.writes = new ClientWrites(loop, replica, services.agreedClock()::writeTimeMs, keys);
         this.entityWrites = new EntityWrites(loop, storage.slot(), writes);
         this.prepares = new PendingPrepares(storage, services.incarnation(), replica);
         this.learnResponder =

@@ -26,6 +26,7 @@ import dev.sluice.replica.engine.ReadableRows;
 import dev.sluice.replica.mutation.Change.RowChange;
 import dev.sluice.replica.traffic.RequestKind;
 import dev.sluice.wire.Blob;
+import dev.sluice.wire.admin.KeyMeasure;
 import dev.sluice.wire.data.BatchGetRequest;
 import dev.sluice.wire.data.BatchGetResponse;
 import dev.sluice.wire.data.CountResponse;
@@ -33,6 +34,7 @@ import dev.sluice.wire.data.EntityPart;
 import dev.sluice.wire.data.EntityPartResult;
 import dev.sluice.wire.data.FullData;
 import dev.sluice.wire.data.FullKey;
+import dev.sluice.wire.data.GetScannerRequest;
 import dev.sluice.wire.data.KeyValue;
 import dev.sluice.wire.data.MultiGetRequest;
 import dev.sluice.wire.data.MultiGetResponse;
@@ -388,16 +390,26 @@ final class ReadHandlers {
                         request,
                         client,
                         responder);
-                gates.applyVerdict(
-                        replica,
-                        gate.ofRead(header, clock.nowMs()),
-                        responder,
-                        header.backupRequest(),
-                        () -> begin(read));
+                Throttle.Verdict throttled = gate.ofRead(header, clock.nowMs());
+                replica.requests()
+                        .keys()
+                        .onRequest(KeyMeasure.READS, kind == RequestKind.SCAN ? scannedKey(rpc, request) : request);
+                if (throttled.rejected() || throttled.waitMs() > 0) {
+                    replica.requests().keys().onThrottled(KeyMeasure.READS, 1);
+                }
+                gates.applyVerdict(replica, throttled, responder, header.backupRequest(), () -> begin(read));
             } else {
                 admission.refuse(verdict, responder);
             }
         };
+    }
+
+    /** The key of a scan or count of one hash key; otherwise the request. */
+    private static Object scannedKey(Rpc<?, ?> rpc, Object request) {
+        if (request instanceof GetScannerRequest scan && Scans.isOfOneHashKey(scan)) {
+            return scan.getStartKey();
+        }
+        return rpc.equals(DataRpcs.SORTKEY_COUNT) ? ((Blob) request).bytes() : request;
     }
 
     private <Q extends TBase<?, ?>, R extends TBase<?, ?>> void begin(Read<Q, R> read) {
@@ -407,6 +419,7 @@ final class ReadHandlers {
             read.responder().fail(ErrorCode.ERR_INVALID_STATE);
         } else if (read.gate().readBytes().isLimited()
                 && read.gate().readBytes().isExhausted(clock.nowMs())) {
+            read.replica().requests().keys().onThrottled(KeyMeasure.READS, 1);
             read.responder().fail(ErrorCode.ERR_BUSY);
         } else if (!perform(read, beganNanos, true)) {
             Read<Q, R> pooled = read.refusable();
@@ -479,6 +492,7 @@ final class ReadHandlers {
             read.gate().readBytes().take(bytes);
         }
         replica.requests().onRead(read.kind(), bytes, read.header().backupRequest());
+        replica.requests().keys().onReply(read.request(), reply, bytes);
         if (read.reading() instanceof RowReading) {
             replica.requests().onRowRead(fromMemory);
         }

@@ -16,6 +16,7 @@ import dev.sluice.replica.driver.Replica;
 import dev.sluice.replica.mutation.Change.RowChange;
 import dev.sluice.replica.traffic.RequestKind;
 import dev.sluice.wire.Blob;
+import dev.sluice.wire.admin.KeyMeasure;
 import dev.sluice.wire.data.KeyValue;
 import dev.sluice.wire.data.MultiPutRequest;
 import dev.sluice.wire.data.MultiRemoveRequest;
@@ -124,6 +125,10 @@ final class WriteHandlers {
             return null;
         }
         Throttle.Verdict throttled = gate.ofWrite(header, demand.writes(), clock.nowMs());
+        replica.requests().keys().onRequest(KeyMeasure.WRITES, request);
+        if (throttled.rejected() || throttled.waitMs() > 0) {
+            replica.requests().keys().onThrottled(KeyMeasure.WRITES, demand.writes());
+        }
         if (throttled.rejected()) {
             replica.requests().onRejectedWrite();
             gates.applyVerdict(replica, throttled, responder, false, () -> {});

@@ -24,6 +24,7 @@ public final class RequestCounts {
     private final RateCounter filteredRows = new RateCounter();
     private final RateCounter delayedWrites = new RateCounter();
     private final RateCounter rejectedWrites = new RateCounter();
+    private final KeyWatches keys = new KeyWatches();
     private long intervalBeganMs;
 
     /** Creates the counters; {@code nowMs} must come from the same clock as for {@link #onTick}. */
@@ -88,6 +89,7 @@ public final class RequestCounts {
 
     /** Updates the rates. Called periodically, by one thread at a time. */
     public void onTick(long nowMs) {
+        keys.onTick(nowMs);
         long tookMs = nowMs - intervalBeganMs;
         if (tookMs >= INTERVAL_MS) {
             intervalBeganMs = nowMs;
@@ -108,6 +110,10 @@ public final class RequestCounts {
                     .flatMap(each -> each)
                     .forEach(tally -> tally.endInterval(tookMs / 1000.0));
         }
+    }
+
+    public KeyWatches keys() {
+        return keys;
     }
 
     public RateCounter requests(RequestKind kind) {

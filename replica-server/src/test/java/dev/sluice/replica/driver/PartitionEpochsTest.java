@@ -15,6 +15,7 @@ import dev.sluice.replica.replication.Role;
 import dev.sluice.replica.replication.RoleHost;
 import dev.sluice.replica.replication.Step;
 import dev.sluice.replica.storage.EngineSlot;
+import dev.sluice.replica.traffic.KeyWatches;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -34,7 +35,12 @@ final class PartitionEpochsTest {
     private final RoleHost replica =
             new Inactive(Role.initial(new HostPort("10.0.0.1", 1), recentMutations, Limits.DEFAULT));
     private final PartitionEpochs epochs = new PartitionEpochs(
-            slot, recentMutations, new ClientWrites(time, replica, time::wallMs), replica, epoch -> null, epoch -> {});
+            slot,
+            recentMutations,
+            new ClientWrites(time, replica, time::wallMs, new KeyWatches()),
+            replica,
+            epoch -> null,
+            epoch -> {});
 
     private static Mutation mutation(long decree) {
         return new Mutation(decree, new Ballot(1), 0, new Change.Nothing());

@@ -74,6 +74,8 @@ final class RpcRights {
                         DataRpcs.GET_SCANNER,
                         DataRpcs.SCAN,
                         DataRpcs.CLEAR_SCANNER));
+        // Their replies contain keys.
+        put(rights, Right.READ, List.of(AdminRpcs.WATCH_KEYS, AdminRpcs.DETECT_HOTKEY));
         put(
                 rights,
                 Right.INSPECT,
