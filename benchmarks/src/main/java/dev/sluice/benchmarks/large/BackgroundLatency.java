@@ -20,6 +20,7 @@ import java.util.function.ToDoubleFunction;
 /** Single reads while a server loads, writes an app checkpoint and scrubs, and while Kvrocks receives the same rows. */
 record BackgroundLatency(Workbench bench, RealisticTable data) {
     private static final int ROUNDS = 5;
+    private static final int WARM_UP_ROUNDS = 2;
     private static final int CACHE_MEBIBYTES = 32;
     private static final String REPLACE = "replace";
 
@@ -62,8 +63,10 @@ record BackgroundLatency(Workbench bench, RealisticTable data) {
                             "--watch",
                             "--to=" + Files.createTempDirectory(bench.directory(), "backup")));
             works.put("scrub", () -> cluster.runHere("scrub", app, "--watch"));
-            for (SingleReads.Work warmUp : works.values()) {
-                warmUp.run();
+            for (int round = 0; round < WARM_UP_ROUNDS; round++) {
+                for (SingleReads.Work warmUp : works.values()) {
+                    warmUp.run();
+                }
             }
             try (SingleReads reads = new SingleReads(cluster.startGateway(), data)) {
                 reads.warmUp(bench);

@@ -32,7 +32,6 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.replica.throttle.CpuBudget;
 import dev.sluice.replica.throttle.Pacer;
-import dev.sluice.wire.internal.LoadGoal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.PublicKey;
@@ -116,7 +115,7 @@ final class StagingAttempt {
 
     /** Leaves the CPU budget once clients or redundancy wait for the files: in a restore, and when the publish is decided. */
     void onOrder(LoadOrder newest, boolean isRestore) {
-        if (isRestore || newest.goal() == LoadGoal.PUBLISH) {
+        if (isRestore || newest.isToPublish()) {
             pacer.exempt();
         }
     }

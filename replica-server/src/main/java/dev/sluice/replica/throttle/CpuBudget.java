@@ -2,7 +2,9 @@ package dev.sluice.replica.throttle;
 
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.common.time.Clock;
-import java.util.List;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
@@ -19,7 +21,7 @@ public final class CpuBudget {
 
     private final Processors processors;
     private final Clock clock;
-    private final List<Account> accounts;
+    private final Map<Work, Account> accounts = new EnumMap<>(Work.class);
     /** In CPUs; 0 means unlimited. */
     private double limit;
 
@@ -58,7 +60,11 @@ public final class CpuBudget {
         this.processors = processors;
         this.clock = clock;
         this.tickedAtNanos = clock.nowNanos();
-        this.accounts = Stream.of(Work.values()).map(Account::new).toList();
+        Stream.of(Work.values()).forEach(work -> accounts.put(work, new Account(work)));
+    }
+
+    private Account accountOf(Work work) {
+        return Objects.requireNonNull(accounts.get(work));
     }
 
     /** Starts to measure a task. Its waits end at the signal. */
@@ -68,12 +74,12 @@ public final class CpuBudget {
 
     /** How long a task that has just paid should wait. Tasks that follow this advice are served in turn. */
     public synchronized long delayMs(Work work) {
-        return Math.max(0, accounts.get(work.ordinal()).paidUntilNanos - clock.nowNanos()) / 1_000_000;
+        return Math.max(0, accountOf(work).paidUntilNanos - clock.nowNanos()) / 1_000_000;
     }
 
     /** Whether such work had to wait within the last second. */
     public synchronized boolean isThrottled(Work work) {
-        return limit > 0 && accounts.get(work.ordinal()).throttledUntilNanos > clock.nowNanos();
+        return limit > 0 && accountOf(work).throttledUntilNanos > clock.nowNanos();
     }
 
     /** The limit in CPUs; 0 means unlimited. */
@@ -86,7 +92,7 @@ public final class CpuBudget {
     }
 
     private synchronized long charge(Work work, long cpuNanos) {
-        Account account = accounts.get(work.ordinal());
+        Account account = accountOf(work);
         account.usedNanos += cpuNanos;
         totalNanos += cpuNanos;
         if (limit == 0) {
@@ -105,7 +111,7 @@ public final class CpuBudget {
     synchronized void lift() {
         limit = 0;
         tickedAtNanos = clock.nowNanos();
-        for (Account account : accounts) {
+        for (Account account : accounts.values()) {
             account.paidUntilNanos = tickedAtNanos;
             account.usedNanos = 0;
         }
@@ -119,9 +125,9 @@ public final class CpuBudget {
         limit = Math.min(cpusMax, Math.max(cpusMin, wanted));
 
         double elapsedNanos = (double) Math.max(1, clock.nowNanos() - tickedAtNanos);
-        for (Account account : accounts) {
+        for (Account account : accounts.values()) {
             double left = limit;
-            for (Account other : accounts) {
+            for (Account other : accounts.values()) {
                 double used = other.usedNanos / elapsedNanos;
                 int order = other.work.compareTo(account.work);
                 if (order != 0) {
@@ -130,7 +136,7 @@ public final class CpuBudget {
             }
             account.cpus = Math.max(left, account.work.guaranteedPart * limit);
         }
-        accounts.forEach(account -> account.usedNanos = 0);
+        accounts.values().forEach(account -> account.usedNanos = 0);
         tickedAtNanos = clock.nowNanos();
     }
 }

@@ -36,10 +36,10 @@ public final class NodeThrottle {
     /** A low estimate of what one CPU downloads and verifies in a second. */
     private static final double BYTES_PER_CPU_SECOND = 16 << 20;
     /**
-     * The tolerated mean wait of network threads for a CPU, for each percent by which reads may slow down. The default gives 100 µs, which
-     * means that one wake-up in 30 waits for a scheduler's time slice. The read latency that the server measures omits this wait.
+     * The tolerated mean wait of network threads for a CPU, for each percent by which reads may slow down. The default gives 25 µs, which
+     * means that one wake-up in 100 waits for a scheduler's time slice. The read latency that the server measures omits this wait.
      */
-    private static final long WAIT_MICROS_PER_PERCENT = 2;
+    private static final double WAIT_MICROS_PER_PERCENT = 0.5;
     /** A server has clients while it gets this many requests within {@link #CLIENTS_MS}. */
     private static final int REQUESTS_MIN = 20;
 

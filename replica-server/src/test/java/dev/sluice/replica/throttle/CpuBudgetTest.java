@@ -15,7 +15,7 @@ import dev.sluice.common.config.Config;
 import dev.sluice.common.time.testing.VirtualTime;
 import dev.sluice.replica.ReplicaOptions;
 import dev.sluice.replica.throttle.CpuBudget.Work;
-import java.util.Arrays;
+import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -98,7 +98,7 @@ class CpuBudgetTest {
 
     @Test
     void anOperatorCanFavorLoads() {
-        Server tolerant = new Server(8, Map.of("replication.transfer_throttle_read_p99_percent", "1000"));
+        Server tolerant = new Server(8, Map.of("replication.transfer_throttle_read_p99_percent", "2000"));
         Server floored = new Server(8, Map.of("replication.transfer_throttle_floor_bytes_per_second", "64M"));
 
         assertThat(tolerant.run(LOAD, 8).measure().cpus(LOAD)).isCloseTo(7, withinPercentage(2));
@@ -129,7 +129,7 @@ class CpuBudgetTest {
         final VirtualTime time = new VirtualTime();
         final NodeThrottle throttle;
         final int count;
-        final long[] usedMs = new long[Work.values().length];
+        final Map<Work, Long> usedMs = new EnumMap<>(Work.class);
         boolean hasClients = true;
         long waitMicros = 500;
         long readMicros = 1_000;
@@ -166,7 +166,7 @@ class CpuBudgetTest {
         }
 
         private void endSlice(Work work, Pacer pacer, long threadMs) {
-            usedMs[work.ordinal()]++;
+            usedMs.merge(work, 1L, Long::sum);
             threadNanos = TimeUnit.MILLISECONDS.toNanos(threadMs);
             sleptMs = 0;
             pacer.pause();
@@ -175,13 +175,13 @@ class CpuBudgetTest {
 
         Server measure() {
             time.advance(6_000);
-            Arrays.fill(usedMs, 0);
+            usedMs.clear();
             time.advance(MEASURED_MS);
             return this;
         }
 
         double cpus(Work work) {
-            return (double) usedMs[work.ordinal()] / MEASURED_MS;
+            return (double) usedMs.getOrDefault(work, 0L) / MEASURED_MS;
         }
 
         @Override

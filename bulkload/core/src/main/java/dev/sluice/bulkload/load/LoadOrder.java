@@ -131,6 +131,10 @@ public record LoadOrder(
         return verify.equals(LoadPlan.VERIFY_FULL);
     }
 
+    public boolean isToPublish() {
+        return goal == LoadGoal.PUBLISH;
+    }
+
     public boolean cleansUp() {
         return goal == LoadGoal.CLEAN_UP;
     }
