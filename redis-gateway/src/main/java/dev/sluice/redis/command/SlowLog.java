@@ -16,8 +16,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -34,6 +36,9 @@ public final class SlowLog {
     final long thresholdMicros;
     private final Clock clock;
     private final Deque<Entry> entries = new ArrayDeque<>();
+    /** The logged apps whose last answer denied the access. */
+    private final Set<String> deniedApps = ConcurrentHashMap.newKeySet();
+
     private long nextId;
     private volatile long resetAtId;
 
@@ -91,13 +96,10 @@ public final class SlowLog {
             throw new CommandException(invalid);
         }
         return reads -> {
+            deniedApps.retainAll(appsOf(latest(ENTRIES_MAX), keyspace));
             Map<String, Supplier<Boolean>> denials = new HashMap<>();
             List<Entry> shown = latest(count < 0 ? ENTRIES_MAX : count);
-            shown.stream()
-                    .flatMap(entry -> entry.call().keys.stream())
-                    .flatMap(key -> keyspace.findApp(key).stream())
-                    .distinct()
-                    .forEach(app -> denials.put(app, reads.cached(() -> isDenied(keyspace.table(app)))));
+            appsOf(shown, keyspace).forEach(app -> denials.put(app, reads.cached(() -> isDenied(keyspace.table(app)))));
             Predicate<byte[]> isHidden = key ->
                     keyspace.findApp(key).map(denials::get).map(Supplier::get).orElse(true);
             return out -> {
@@ -110,11 +112,24 @@ public final class SlowLog {
         };
     }
 
-    /** Rights may have changed since a command was logged. Other failures hide nothing, because the log must explain outages. */
-    private static CompletableFuture<Boolean> isDenied(Table table) {
+    private static List<String> appsOf(List<Entry> logged, Keyspace keyspace) {
+        return logged.stream()
+                .flatMap(entry -> entry.call().keys.stream())
+                .flatMap(key -> keyspace.findApp(key).stream())
+                .distinct()
+                .toList();
+    }
+
+    /** Rights may have changed since a command was logged. After other failures the last answer counts, because the log must explain outages. */
+    private CompletableFuture<Boolean> isDenied(Table table) {
         return table.withTimeoutMs(PROBE_MS).ttl(new byte[1], new byte[0]).handle((ttl, failure) -> {
             Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-            return cause instanceof ClientException known && known.error() == ErrorCode.ERR_ACL_DENY;
+            if (cause == null) {
+                deniedApps.remove(table.name());
+            } else if (cause instanceof ClientException known && known.error() == ErrorCode.ERR_ACL_DENY) {
+                deniedApps.add(table.name());
+            }
+            return deniedApps.contains(table.name());
         });
     }
 
