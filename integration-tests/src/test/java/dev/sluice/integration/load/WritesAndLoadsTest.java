@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.SavedApp;
 import dev.sluice.bulkload.load.KeepWrites;
+import dev.sluice.common.time.ClockTolerance;
 import dev.sluice.integration.redis.RespClient;
 import dev.sluice.integration.redis.TestGateway;
 import dev.sluice.shell.fileset.FilesetCommand;
@@ -227,8 +228,11 @@ class WritesAndLoadsTest extends LoadCommandFixture {
                     info.withSavedApp(new SavedApp(id, saved.maxReplicaCount(), envs))
                             .toJson());
         }
+        // The store's clock is as slow as tolerated.
         Files.setLastModifiedTime(
-                description, FileTime.fromMillis(sourceOfEnd.equals("file time") ? System.currentTimeMillis() | 1 : 0));
+                description,
+                FileTime.fromMillis(
+                        sourceOfEnd.equals("file time") ? System.currentTimeMillis() - ClockTolerance.MS : 0));
         String tuesday = now();
         shell(0, "restore_app " + app + "_good --watch --from " + directory.resolve("backups"));
         shell(0, "rename " + app + "_good " + app + " --replace --force");

@@ -34,6 +34,7 @@ import dev.sluice.meta.leader.Command;
 import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.leader.LeaderGate;
 import dev.sluice.meta.leader.MetaLeader;
+import dev.sluice.meta.load.CheckpointEnd;
 import dev.sluice.meta.load.LoadOptions;
 import dev.sluice.meta.load.StoreLookup;
 import dev.sluice.meta.state.App;
@@ -173,19 +174,7 @@ public final class RestoreHandlers {
                 new StoredSet(
                         store.describe(location.directory()), location.cluster(), location.app(), info.savedApp()),
                 client.has(Right.ADMINISTER) ? List.of() : StoredSet.reachedFrom(store, location),
-                findEndMs(store, location, info));
-    }
-
-    /** Without a recorded end, the store dates the checkpoint: its description is written last, and a copy is later still. Blocks. */
-    private long findEndMs(BlockStore store, FileSetLocation location, BulkLoadInfo info) throws BlockStoreException {
-        long recordedMs = Restores.checkpointEndMs(leader.state(), info);
-        if (recordedMs != 0 || info.savedApp().isEmpty()) {
-            return recordedMs;
-        }
-        long writtenMs = store.modifiedAtMs(location.infoPath());
-        // Object stores and archives truncate the time to seconds.
-        long endMs = writtenMs % 1000 == 0 ? writtenMs + 1000 : writtenMs;
-        return writtenMs > 0 && endMs > info.savedApp().get().epoch() ? endMs : 0;
+                CheckpointEnd.findMs(leader.state(), store, location, info));
     }
 
     /** Earlier releases wrote to an object store under the app's full name, even where it is now shortened. */

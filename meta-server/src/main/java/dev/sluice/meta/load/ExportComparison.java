@@ -2,6 +2,7 @@ package dev.sluice.meta.load;
 
 import dev.sluice.bulkload.load.Export;
 import dev.sluice.bulkload.load.SetContent;
+import dev.sluice.common.FormatFeature;
 import dev.sluice.common.time.ClockTolerance;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.DataTimes;
@@ -21,13 +22,14 @@ import java.util.stream.Stream;
  *
  * @param replaced the app that this one has replaced under its name, if the meta state still has it
  */
-public record ExportComparison(ServedData served, Optional<ServedData> replaced, long asOfMs, ExportCheck export) {
+public record ExportComparison(
+        ServedData served, Optional<ServedData> replaced, long asOfMs, ExportCheck export, int format) {
     public static ExportComparison of(MetaState state, App app, long asOfMs, ExportCheck export, long nowMs) {
         Optional<ServedData> replaced = Optional.ofNullable(
                         state.loadHistoryOf(app.id()).succession())
                 .flatMap(succession -> state.findApp(succession.replacedAppId()))
                 .map(former -> ServedData.of(state, former, nowMs));
-        return new ExportComparison(ServedData.of(state, app, nowMs), replaced, asOfMs, export);
+        return new ExportComparison(ServedData.of(state, app, nowMs), replaced, asOfMs, export, state.format());
     }
 
     /** The first requirement that the export does not meet decides. */
@@ -44,8 +46,9 @@ public record ExportComparison(ServedData served, Optional<ServedData> replaced,
     }
 
     private Optional<String> findReloadWarning() {
-        boolean renews =
-                Reloads.wouldRenew(served.history(), new Export(asOfMs, export.getContent(), export.getExpiresAtMs()));
+        boolean renews = FormatFeature.RENEWED_GENERATIONS.isIn(format)
+                && Reloads.wouldRenew(
+                        served.history(), new Export(asOfMs, export.getContent(), export.getExpiresAtMs()));
         return served.base()
                 .filter(base -> export.isIfNewer() && base.asOfMs() == asOfMs && !served.isFresh(base))
                 .map(base -> describeApp() + " has an export with the same as-of time " + at(asOfMs)

@@ -401,12 +401,22 @@ final class LoadStartCheck {
         } catch (SourceException e) {
             throw refusal(app, ErrorCode.ERR_INCONSISTENT_STATE, "app_id or partition_count is inconsistent", e);
         }
+        long checkpointEndMs;
+        try {
+            checkpointEndMs = CheckpointEnd.findMs(state, store, location, info);
+        } catch (BlockStoreException e) {
+            throw refusal(
+                    app,
+                    ErrorCode.ERR_FS_INTERNAL,
+                    "read bulk_load_info failed at " + store.describe(location.infoPath()),
+                    e);
+        }
         return new Found(
                 new LoadSource(request.getFileProviderType(), location.root(), location.cluster(), location.app()),
                 StoredSet.names(reached),
                 describeExport(store, location, info, state.format()),
                 info.savedApp().map(SavedApp::epoch).orElse(0L),
-                Restores.checkpointEndMs(state, info),
+                checkpointEndMs,
                 Restores.hasGuardedWrites(info));
     }
 
