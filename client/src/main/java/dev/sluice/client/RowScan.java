@@ -36,10 +36,9 @@ public final class RowScan implements Iterator<Row>, AutoCloseable {
     private Iterator<Row> batch = List.<Row>of().iterator();
     private boolean ended;
     private volatile CompletableFuture<?> requested = CompletableFuture.completedFuture(null);
-    private final AtomicBoolean isWanted = new AtomicBoolean(true);
+    private final CompletableFuture<Boolean> abandoned = new CompletableFuture<>();
 
-    private RowScan(Calls calls, Function<Calls, CompletableFuture<Opened>> open) {
-        CompletableFuture<Opened> opened = open.apply(calls.during(isWanted::get));
+    private RowScan(CompletableFuture<Opened> opened) {
         cursors = opened.thenApply(Opened::cursors);
         upcoming = opened.thenApply(Opened::firstRows);
     }
@@ -48,12 +47,19 @@ public final class RowScan implements Iterator<Row>, AutoCloseable {
 
     /** Starts a scan of the app that has the name when the first rows are read. */
     static RowScan start(Calls calls, BiFunction<Calls, Routing.Snapshot, List<ScanCursor>> cursorsOf) {
-        return new RowScan(calls, own -> own.onOneApp((bound, snapshot) -> open(cursorsOf.apply(bound, snapshot))));
+        return untilClosed(calls, own -> own.onOneApp((bound, snapshot) -> open(cursorsOf.apply(bound, snapshot))));
     }
 
     /** Starts a scan with cursors that are bound to one app. */
     static RowScan of(Calls bound, Function<Calls, List<ScanCursor>> cursorsOf) {
-        return new RowScan(bound, own -> open(cursorsOf.apply(own)));
+        return untilClosed(bound, own -> open(cursorsOf.apply(own)));
+    }
+
+    private static RowScan untilClosed(Calls calls, Function<Calls, CompletableFuture<Opened>> open) {
+        AtomicBoolean isWanted = new AtomicBoolean(true);
+        RowScan scan = new RowScan(open.apply(calls.during(isWanted::get)));
+        FutureCallbacks.run(scan.abandoned, (value, failure) -> isWanted.set(false));
+        return scan;
     }
 
     /** Reads one batch, without prefetching, and closes the cursor. */
@@ -135,7 +141,7 @@ public final class RowScan implements Iterator<Row>, AutoCloseable {
         if (!ended) {
             ended = true;
             // A prefetch could otherwise page through a whole table of expired or filtered rows.
-            FutureCallbacks.run(requested, (rows, failure) -> isWanted.set(false));
+            FutureCallbacks.run(requested, (rows, failure) -> abandoned.complete(true));
             // A cursor allows one request at a time, so close it after the request in flight.
             FutureCallbacks.run(
                     upcoming,

@@ -89,7 +89,7 @@ public final class BoringSsl {
                 .option(OpenSslContextOption.USE_TASKS, verifiesClients)
                 .build();
         if (!verifiesClients) {
-            ((OpenSslSessionContext) context.sessionContext()).setTicketKeys(); // lets clients resume sessions
+            ((OpenSslSessionContext) context.sessionContext()).setTicketKeys(); // resumption in TLS 1.2 too
         }
         EmbeddedChannel asking = new EmbeddedChannel(client.newHandler(ByteBufAllocator.DEFAULT));
         EmbeddedChannel answering = new EmbeddedChannel(context.newHandler(ByteBufAllocator.DEFAULT));
