@@ -23,10 +23,13 @@ public final class InboundHandshakes {
     /** Longer than most clients wait, because ending a slow handshake wastes its work, and a stalled one occupies nothing. */
     public static final long TIMEOUT_MS = 10_000;
 
-    /** Keeps the threads busy. On a network thread, 16 of BoringSSL's handshakes delay a request by about 5 ms. */
-    static final int COMPUTING_MAX = Math.max(16, 2 * Tls.HANDSHAKE_THREADS);
+    /**
+     * Two for each network thread, on which BoringSSL signs. A thread serves its sockets only between such groups, and a new client needs
+     * about eight passes. With larger groups and an RSA key, every client of a storm would time out.
+     */
+    static final int COMPUTING_MAX = Math.max(2, Runtime.getRuntime().availableProcessors());
 
-    private static final int ACCEPTS_PER_HANDSHAKE = 16;
+    private static final int ACCEPTS_PER_HANDSHAKE = 32;
 
     private final Supplier<ServerContexts> contexts;
     private final HandshakeQueue queue;
