@@ -284,7 +284,7 @@ run_core_tests() {
 # Builds once with all checkers, and then runs the stages of the given mode on that build.
 run_checked_tests() {
   # The format check takes a minute on a fresh checkout, so it runs with the long tests.
-  local skip_format=true exclusion=-DexcludedGroups=soak
+  local skip_format=true excluded=soak
   if [ "$1" != --short ]; then
     skip_format=false
     prepare_programs
@@ -293,12 +293,15 @@ run_checked_tests() {
     prepare_lake_spark
     prepare_hosts
     options+=(-Dsluice.effort=soak -Djunit.jupiter.execution.timeout.default=3h)
-    exclusion=''
+    excluded=''
   fi
   run_stage build with_build_lock maven "${parallel_modules[@]}" verify -DskipTests -Dspotless.check.skip=$skip_format
   [ "$1" = --long ] || run_stage 'short tests' maven_side_by_side 2 -T2 -Pbuilt package -DexcludedGroups=long
+  [ "$1" != --short ] || return 0
   # With one JVM, the other modules take about as long as the integration tests, and use the CPU while those wait.
-  [ "$1" = --short ] || run_stage 'long tests' maven_side_by_side 1 -Pbuilt package -Dgroups=long ${exclusion:+"$exclusion"}
+  run_stage 'long tests' maven_side_by_side 1 -Pbuilt package -Dgroups=long "-DexcludedGroups=alone${excluded:+,$excluded}"
+  run_stage 'tests that run alone' maven -Ponly-integration-tests -Pbuilt package -Dtest.processes=1 -Dgroups=alone \
+    ${excluded:+"-DexcludedGroups=$excluded"}
 }
 
 run_tests() {

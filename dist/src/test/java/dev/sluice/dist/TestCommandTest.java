@@ -159,6 +159,8 @@ class TestCommandTest {
                         .mavenArguments())
                 .contains(
                         "-Dgroups=long",
+                        "-DexcludedGroups=alone,soak",
+                        "-Dgroups=alone",
                         "-DexcludedGroups=soak",
                         "-Dsluice.seeds.first=7",
                         "-Dsluice.tries.factor=100",
@@ -166,7 +168,7 @@ class TestCommandTest {
                 .doesNotContain("-DexcludedGroups=long");
         assertThat(run(PASSED, 0, "--soak").mavenArguments())
                 .contains("-Dgroups=long")
-                .doesNotContain("-DexcludedGroups=soak");
+                .doesNotContain("-DexcludedGroups=soak", "-DexcludedGroups=alone,soak");
         assertThat(run(PASSED, 0, "--explore").mavenArguments())
                 .anyMatch(argument -> argument.matches("-Dsluice\\.seeds\\.first=\\d+"));
         assertThat(run(PASSED, 0, "--tries=0").lastLine()).contains("a factor from 1 to");
@@ -184,13 +186,13 @@ class TestCommandTest {
         assertThat(result.lines)
                 .filteredOn(line -> line.matches(".*: \\d+ min \\d+ s"))
                 .map(line -> line.substring(0, line.indexOf(':')))
-                .containsExactly("build", "short tests", "long tests");
+                .containsExactly("build", "short tests", "long tests", "tests that run alone");
         assertThat(result.lines)
                 .filteredOn(line -> line.contains(" s  a.Test"))
-                .hasSize(20)
+                .hasSize(30)
                 .startsWith("    12.5 s  a.Test12")
                 .endsWith("     3.5 s  a.Test3");
-        assertThat(result.lastLine()).isEqualTo("24 passed, 0 failed, 0 skipped");
+        assertThat(result.lastLine()).isEqualTo("36 passed, 0 failed, 0 skipped");
     }
 
     @Test

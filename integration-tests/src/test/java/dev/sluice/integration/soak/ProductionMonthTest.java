@@ -112,6 +112,7 @@ final class ProductionMonthTest {
 
     /** B.33. After the guide's setup, the only command besides the nightly script is the upgrade's {@code safe_to_stop}. */
     @Test
+    @Tag("alone")
     void aCalmMonthHasNoRefusalNoClientErrorAndNoOperator() throws Exception {
         FaultyDisks store = new FaultyDisks(directory.resolve("faults"));
         FaultyDisks ofOneServer = new FaultyDisks(directory.resolve("faults-of-one"));
