@@ -128,6 +128,9 @@ class EngineCloseStressTest {
                 engine -> engine.maintenance()
                         .storedFiles()
                         .forEach(file -> engine.maintenance().verify(file.path())),
+                engine -> engine.maintenance()
+                        .storedFiles()
+                        .forEach(file -> engine.maintenance().verify(file.path(), () -> {})),
                 engine -> engine.staging().findBehindConflict(staged),
                 engine -> engine.status()
                         .generations()
