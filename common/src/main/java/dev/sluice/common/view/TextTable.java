@@ -23,6 +23,7 @@ public final class TextTable {
     private final List<String> header;
     private final List<List<Object>> rows = new ArrayList<>();
     private boolean keysRepeat;
+    private boolean isArray;
 
     /** A value whose text differs from its JSON form. */
     public record Cell(String text, @Nullable String json) {
@@ -48,6 +49,13 @@ public final class TextTable {
         return table;
     }
 
+    /** Like {@link #list}, but its JSON is only the array, under the table's own name. Released commands cannot switch to this form. */
+    public static TextTable array(String name, String... header) {
+        TextTable table = list(name, header);
+        table.isArray = true;
+        return table;
+    }
+
     /** The tables by their names. No row is lost, even if a table's keys repeat unexpectedly. */
     public static Map<String, Object> jsonOf(List<TextTable> tables) {
         Map<String, Object> all = new LinkedHashMap<>();
@@ -56,7 +64,7 @@ public final class TextTable {
             all.put(table.name, keyed);
             if (table.keysRepeat || keyed.size() < table.rows.size()) {
                 all.put(
-                        table.name + "_rows",
+                        table.isArray ? table.name : table.name + "_rows",
                         table.rows.stream()
                                 .map(row -> table.fields(row, TextTable::jsonValue))
                                 .toList());
@@ -89,6 +97,7 @@ public final class TextTable {
                         row.stream(), Stream.of(valueOfKey.apply(row.get(0).toString())))
                 .toArray()));
         wider.keysRepeat = keysRepeat;
+        wider.isArray = isArray;
         return wider;
     }
 

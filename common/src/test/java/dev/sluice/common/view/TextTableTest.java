@@ -27,6 +27,15 @@ class TextTableTest {
     }
 
     @Test
+    void anArrayHasNoObjectThatWouldShowOnlyTheLastRow() {
+        TextTable table =
+                TextTable.array("keys", "measure", "total").add("reads", 7).add("reads", 3);
+
+        assertThat(JsonText.compact(TextTable.jsonOf(List.of(table))))
+                .isEqualTo("{\"keys\":[{\"measure\":\"reads\",\"total\":7},{\"measure\":\"reads\",\"total\":3}]}");
+    }
+
+    @Test
     void printsOneFactPerLine() {
         TextTable table = TextTable.facts("summary").add("total", 3).add("alive_nodes", "yes");
 

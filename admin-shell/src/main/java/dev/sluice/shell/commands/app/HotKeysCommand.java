@@ -36,7 +36,7 @@ public final class HotKeysCommand extends AppCommand {
             names = "--seconds",
             defaultValue = "10",
             paramLabel = "<seconds>",
-            description = "How long to watch (default: 10).")
+            description = "How long to watch, from 1 to 300 (default: 10).")
     private int seconds;
 
     /** A key, and the member that has most of its traffic. */
@@ -78,7 +78,7 @@ public final class HotKeysCommand extends AppCommand {
     private void print(Map<KeyWatch.Member, List<KeyTraffic>> counts) {
         TextTable totals = TextTable.columns("traffic", "measure", "total", "throttled", "hot_keys");
         TextTable keys =
-                TextTable.list("hot_keys", "measure", "key", "total", "percent", "per_request", "partition", "server");
+                TextTable.array("hot_keys", "measure", "key", "total", "percent", "per_request", "partition", "server");
         for (KeyMeasure measure : KeyMeasure.values()) {
             String name = measure.name().toLowerCase(Locale.ROOT);
             Map<KeyWatch.Member, KeyTraffic> parts = new LinkedHashMap<>();
