@@ -263,7 +263,11 @@ final class UploadAttempt {
     private void write() throws IOException, SourceException, StoppedException {
         if (order.isMarked()) {
             report = newReport(CheckpointPhase.WRITING, 0, 0);
-            set().requireShared();
+            if (order.isMarkerFailed()) {
+                set().requireSharedNow();
+            } else {
+                set().requireShared();
+            }
         }
         if (unchanged != null && unchanged.isValidFor(order, expiryNow()) && tryToRepeat(unchanged)) {
             return;

@@ -79,13 +79,15 @@ public final class UploadedSet {
 
     /** Fails unless this machine sees the directory in which the marker was written. Waits for a late mount. */
     public void requireShared() throws IOException {
-        patience.run(() -> {
-            if (!isStarted()) {
-                throw notShared(
-                        "this server does not see the file " + MARKER_NAME + " that the meta leader writes there",
-                        null);
-            }
-        });
+        patience.run(this::requireSharedNow);
+    }
+
+    /** The same without waiting. */
+    public void requireSharedNow() throws IOException {
+        if (!isStarted()) {
+            throw notShared(
+                    "this server does not see the file " + MARKER_NAME + " that the meta leader writes there", null);
+        }
     }
 
     /** The order of the checks matters: the marker is deleted after the description is written. */

@@ -49,6 +49,11 @@ public final class ActiveCheckpoint {
         return !(phase instanceof RunPhase.Preparing);
     }
 
+    public boolean hasMarkerFailed() {
+        return phase instanceof RunPhase.Writing writing
+                && !writing.markerFailure().isEmpty();
+    }
+
     /** The reason to refuse an operator's request, if any. Read-only: an accepted request takes effect when its record is committed. */
     public Optional<String> findRefusal(RunEvent request) {
         return phase.on(request).effects().stream()
