@@ -542,7 +542,7 @@ public final class LoadCommands {
             return code;
         }
 
-        /** A rollback is meant to take an export back. If it cannot, it needs explicit consent, or writes to bring back. */
+        /** A rollback is meant to take an export back. If it cannot, it needs explicit consent, or writes to hide or bring back. */
         private void checkSameExport(AppGenerations kept, long target) {
             List<Long> repeated = GenerationsCommand.queryLoads(
                             session,
@@ -556,7 +556,7 @@ public final class LoadCommands {
                     + ", so a rollback to that generation serves the same export";
             String remedy =
                     "To take the export back, load an earlier export again, or choose an earlier generation if query_generations lists one";
-            if (generation == null && !force && !kept.hasOtherWrites(target)) {
+            if (generation == null && !force && !hideWrites && !kept.hasOtherWrites(target)) {
                 throw new ShellFailure(fact + ". " + remedy
                         + ". To roll back anyway, for example to get merged rows back, add --generation " + target);
             }
