@@ -77,7 +77,8 @@ final class PrefetchTest extends LoadCommandFixture {
 
     @Test
     void aHeldLoadPublishesThePrefetchedFiles() throws Exception {
-        loadAfterPrefetch(() -> {}, "--mode=replace", "--hold").exits(0);
+        loadAfterPrefetch(() -> {}, "--mode=replace", "--hold", "--discard-writes")
+                .exits(0);
         assertThat(client.table(app).count(ScanOptions.all()).join()).isZero();
         shell(0, "publish_bulk_load -a " + app + " --watch");
         assertLoaded();
