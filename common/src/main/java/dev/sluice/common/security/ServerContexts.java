@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
 
 /** The contexts for inbound connections with one version of the certificate files: the JDK's, and BoringSSL's if possible. Thread-safe. */
@@ -57,7 +58,16 @@ final class ServerContexts {
 
     /** The handler must be added to a pipeline, which frees its native memory. */
     synchronized SslHandler newHandler(boolean prefersBoringSsl, Executor tasks) {
-        return (prefersBoringSsl && boringSsl != null ? boringSsl : jdk).newHandler(ByteBufAllocator.DEFAULT, tasks);
+        if (!prefersBoringSsl || boringSsl == null) {
+            return jdk.newHandler(ByteBufAllocator.DEFAULT, tasks);
+        }
+        SslHandler handler = boringSsl.newHandler(ByteBufAllocator.DEFAULT, tasks);
+        // By its own order of groups, BoringSSL would ask for a second hello, and sign outside the queue's bound.
+        SSLParameters clientsOrder = new SSLParameters();
+        clientsOrder.setUseCipherSuitesOrder(false);
+        clientsOrder.setWantClientAuth(handler.engine().getWantClientAuth());
+        handler.engine().setSSLParameters(clientsOrder);
+        return handler;
     }
 
     /** Frees the native context as soon as its last connection has closed. Later handlers use the JDK. */
