@@ -6,7 +6,6 @@ import java.util.TreeSet;
 
 /** Records the meta servers' responses during one leader search, to explain a failure. Thread-safe. */
 final class LeaderSearch {
-    private static final String MANUAL = "docs/meta-servers.md";
 
     private final Set<HostPort> answering = new TreeSet<>();
     private final Set<HostPort> silent = new TreeSet<>();
@@ -49,17 +48,15 @@ final class LeaderSearch {
         }
         if (silent.isEmpty()) {
             return "none of " + answering
-                    + " is the leader or knows the leader, so there is no meta quorum: a majority of the meta servers must be running, see "
-                    + MANUAL;
+                    + " is the leader or knows the leader, so there is no meta quorum: a majority of the meta servers must be running, see docs/meta-servers.md";
         }
         if (responding.size() > silent.size()) {
             return "no leader is elected, although meta servers " + responding + " respond and only " + silent
-                    + " do not. Start the missing servers, and run 'sluice doctor': a server with a hung disk cannot vote, see "
-                    + MANUAL;
+                    + " do not. Start the missing servers, and run 'sluice doctor': a server with a hung disk cannot vote, see docs/reference/meta-faults.md";
         }
         return "no leader is elected, because the meta quorum is lost: meta servers " + answering + " respond, "
                 + silent
                 + " do not, and a majority must be running. Start the missing servers; if they are permanently lost, "
-                + "'meta-alone' lets one remaining server continue alone, see " + MANUAL;
+                + "'meta-alone' lets one remaining server continue alone, see docs/meta-recovery.md";
     }
 }

@@ -225,7 +225,7 @@ class MetaGroupTest {
                 .hasMessageContainingAll(
                         "no leader is elected",
                         "[127.0.0.1:34601] respond, [127.0.0.1:34602, 127.0.0.1:34603] do not",
-                        "docs/meta-servers.md");
+                        "docs/meta-recovery.md");
     }
 
     @Test

@@ -425,7 +425,7 @@ public final class MetaServer implements AutoCloseable {
             return new RemovedException(
                     self + " and " + group + " are rival meta groups of one cluster, because meta-alone"
                             + " --yes was run on both, and this server is shutting down. Keep every data_dir until you have chosen"
-                            + " one group: see 'Rival groups' in docs/meta-servers.md");
+                            + " one group: see 'Rival groups' in docs/meta-recovery.md");
         }
 
         static RemovedException replaced(HostPort self, List<HostPort> group) {

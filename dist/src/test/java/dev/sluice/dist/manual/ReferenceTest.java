@@ -69,7 +69,7 @@ final class ReferenceTest {
     private static final Map<String, String> EXPLAINED_IN = Map.of(
             "tls", "[TLS](../security.md#tls)",
             "enable_acl", "[access control](../security.md#access-control)",
-            "krb5_name_mapping", "[Kerberos](../security.md#kerberos)",
+            "krb5_name_mapping", "[Kerberos](../kerberos.md)",
             "bulk_load_public_key", "[signing](../file-sets.md#signing)",
             "bulk_load_verify", "[verification levels](load-tuning.md#verification-levels)",
             "bulk_load_node_max_ingesting_count", "[write latency](load-tuning.md#write-latency-during-a-publish)",
@@ -168,7 +168,7 @@ final class ReferenceTest {
     @Test
     void options() throws IOException {
         ReferencePage page = new ReferencePage("Server options", """
-                Set options in the [configuration file](../operating.md#configuration-files); [`config/`](../../config) has a complete file for each server.
+                Set options in the [configuration file](configuration.md#configuration-files); [`config/`](../../config) has a complete file for each server.
                 Bytes may have the suffix K, M, G or T, and milliseconds the suffix ms, s, m or h.
                 Change a *mutable* option at run time with [`set_cluster_option`](../operating.md#cluster-options). An option without listed values takes text, or true and false.
                 """);

@@ -55,7 +55,7 @@ final class PageState {
             List.of(
                     "No meta quorum: this server knows no leader that a majority follows. Writes and loads stop, and only apps with "
                             + StaleReadsEnv.NAME
-                            + " can be read. Start the missing meta servers, or see 'Recover from quorum loss' in docs/meta-servers.md."));
+                            + " can be read. Start the missing meta servers, or see 'Recover from quorum loss' in docs/meta-recovery.md."));
 
     private final LocalCalls calls;
     private final Supplier<MetaState> state;

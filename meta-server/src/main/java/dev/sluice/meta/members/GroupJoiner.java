@@ -41,7 +41,7 @@ public final class GroupJoiner implements AutoCloseable {
             "a meta group exists, but a majority of %s has no journal, and no leader is known. After meta-alone, wait"
                     + " for that server to start, and keep its data_dir. If the cluster has never"
                     + " been used, stop the meta servers, empty their data_dir and start them again. If disks were lost, see"
-                    + " 'Recover from quorum loss' in docs/meta-servers.md";
+                    + " 'Recover from quorum loss' in docs/meta-recovery.md";
 
     /** Distinguishes this run of the server from earlier runs, which may have voted. */
     private final String process = UUID.randomUUID().toString();

@@ -169,7 +169,7 @@ public final class JournalRepair implements AutoCloseable {
             if (asks++ % ASKS_PER_WARNING == 0) {
                 LOG.warn(
                         "The journal in {} is damaged: {}. This server waits for a leader of the meta group; no answer"
-                                + " from {}, or one from another cluster. Start all meta servers; if a majority is permanently lost, see docs/meta-servers.md",
+                                + " from {}, or one from another cluster. Start all meta servers; if a majority is permanently lost, see docs/meta-recovery.md",
                         options.directory(),
                         found.description(),
                         found.group().stream()

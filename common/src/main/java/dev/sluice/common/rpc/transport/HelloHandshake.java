@@ -83,7 +83,7 @@ public final class HelloHandshake {
                 ? new Refusal(
                         ErrorCode.ERR_CLUSTER_NOT_FOUND,
                         "the server belongs to cluster '" + peerClusterId + "', expected '" + own.clusterId()
-                                + "'. Check server_list; if the meta servers have lost their data, see 'Recover lost metadata' in docs/meta-servers.md")
+                                + "'. Check server_list; if the meta servers have lost their data, see 'Recover lost metadata' in docs/meta-recovery.md")
                 : Refusal.NONE;
     }
 
