@@ -185,7 +185,8 @@ public final class MetaOptions {
     public static final Option<Boolean> PAGE_ACTIONS = Options.bool(META, "web_page_actions")
             .defaultValue(true)
             .doc("Allow the web page to pause, resume and cancel loads and checkpoints. "
-                    + "Anyone who can reach the port can use these actions.")
+                    + "With access control, a user needs the same rights as in the shell. "
+                    + "Without it, anyone who can reach the port can use these actions.")
             .mutable();
 
     public static final Option<List<String>> PAGE_HOSTS = Options.list(META, "web_page_hosts")

@@ -6,7 +6,6 @@ import dev.sluice.common.config.Config;
 import dev.sluice.common.config.Option;
 import dev.sluice.common.config.Options;
 import java.security.PublicKey;
-import java.util.List;
 import java.util.Optional;
 
 /** The options of loads on a replica server. */
@@ -61,9 +60,6 @@ public final class LoadSettings {
                     Ed25519 public key that verifies file sets. Only sets signed with the matching private key (sluice fileset \
                     build --sign-key) are loaded. Join the base64 lines of the PEM file into one string. If empty, no \
                     signature is required.""");
-
-    public static final List<Option<?>> ALL =
-            List.of(DOWNLOADING_COUNT_MAX, LINK_LOCAL_FILES, TRANSFER, REPACK_ABOVE_FILES, PUBLIC_KEY);
 
     /** The remote command that reads and sets {@link #DOWNLOADING_COUNT_MAX}. */
     public static final String DOWNLOADING_COUNT_COMMAND = "replica.max-concurrent-bulk-load-downloading-count";
