@@ -1,6 +1,7 @@
 package dev.sluice.replica.engine;
 
 import dev.sluice.replica.history.HistoryStatus;
+import dev.sluice.replica.history.WriteLedger;
 
 /** What an engine has applied so far: decrees, loads, generations and the write history's state. Thread-safe. */
 public interface EngineStatus extends HistoryStatus {
@@ -17,6 +18,11 @@ public interface EngineStatus extends HistoryStatus {
 
     /** The last epoch ended by {@link EngineWriter#mark} or a publish, durable or not; 0 for none. */
     long epoch();
+
+    /** Without a ledger, the write count matters only for a rollback, which is impossible before the first generation switch. */
+    default boolean countsWrites() {
+        return servingPeriods() instanceof WriteLedger || generations().stream().anyMatch(each -> each.id() != 0);
+    }
 
     /** True if the generation is kept, is not current, and is known to hold no rows. */
     default boolean isEmptyGeneration(long id) {

@@ -1,16 +1,20 @@
 package dev.sluice.replica.engine.db;
 
+import dev.sluice.replica.engine.PublishedState;
 import dev.sluice.replica.engine.db.RocksDatabase.Fact;
 import dev.sluice.replica.history.GuardedWrites;
-import dev.sluice.replica.mutation.Change.Publish;
 import java.util.concurrent.atomic.AtomicLong;
 import org.rocksdb.RocksDBException;
 
 /** The in-memory copy of the facts that mutations store. {@code RocksWriter} updates it after each write, and any thread may read it. */
 public final class AppliedState {
+    /** Only increases. A restart finds at least this decree. */
     private final AtomicLong knownDurable;
+
     private volatile long decree;
+    /** A publish sets it last, so a thread that sees a load's id also sees its rows and metadata. */
     private volatile long publishedLoadId;
+
     private volatile long epoch;
     private volatile long writesSinceSwitch;
     private volatile long lastWriteMs;
@@ -85,12 +89,9 @@ public final class AppliedState {
         decree = newDecree;
     }
 
-    /** A replayed publish only advances the decree. */
-    public void onPublished(long newDecree, Publish publish) {
+    public void onPublished(long newDecree, PublishedState next) {
         decree = newDecree;
-        if (publish.loadId() > publishedLoadId) {
-            epoch = Math.max(epoch, publish.epoch());
-            publishedLoadId = publish.loadId();
-        }
+        epoch = next.epoch();
+        publishedLoadId = next.loadId();
     }
 }

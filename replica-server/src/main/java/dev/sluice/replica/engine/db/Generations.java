@@ -32,7 +32,9 @@ public final class Generations {
     private final Set<Generation> open = ConcurrentHashMap.newKeySet();
 
     private volatile boolean stopped;
+    /** Always in {@link #published}. Changes only after the batch that names its successor is written. */
     private volatile Generation current;
+
     private volatile ServingOrder order;
 
     /** See {@link Fact#FILTERED_GENERATIONS}. */

@@ -1,6 +1,5 @@
 package dev.sluice.replica.engine.staging;
 
-import dev.sluice.bulkload.table.TableMetadata;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.EngineStaging;
@@ -20,8 +19,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.LongConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.IngestExternalFileOptions;
 import org.rocksdb.RocksDBException;
@@ -29,8 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ingests the files of loads. Work that readers cannot see is done ahead of the publish, the rest during it. Not thread-safe, except for
- * {@link #onWritten}.
+ * Ingests the files of loads. A publish calls {@link #collect} and then {@link #ingest}. {@link #stage} and {@link #prepare} do most of the
+ * collecting in advance. Not thread-safe, except for {@link #onWritten}.
  */
 public final class Ingestion {
     private static final Logger LOG = LoggerFactory.getLogger(Ingestion.class);
@@ -43,9 +42,10 @@ public final class Ingestion {
     private final StepListener steps;
     private final IngestLinks links;
     private final KeptWrites keptWrites;
+    /** Its links exist: whatever moves or deletes them resets this field. */
     private @Nullable Prepared prepared;
 
-    /** The generation that is filled but not yet published, and so invisible to readers. */
+    /** Never visible to readers. It holds only the files of one load, and the writes that were exported under one pin. */
     private @Nullable Hidden hidden;
 
     /** The filter of the {@code behind} load that is prepared or being prepared; null if there is none. Reset by the next publish. */
@@ -69,14 +69,13 @@ public final class Ingestion {
     private record Hidden(Generation generation, @Nullable List<Object> inodes) {}
 
     /**
-     * The result of an ingest.
+     * What a publish adds to the engine.
      *
-     * @param generation the generation that is current after the publish
-     * @param lastWrites kept writes that the generation still lacks, and that must be written in the batch that switches to it
-     * @param keptWrites the number of all kept writes
-     * @param firstKeptExpiry a lower bound for the expiry of the rows that the kept writes changed
+     * @param target the generation that is current after the publish
+     * @param files the load's files that the target still lacks; later ones win
+     * @param addedRows the rows of a {@code merge} or {@code behind} load; 0 in the other modes
      */
-    public record Result(Generation generation, List<RowChange> lastWrites, long keptWrites, long firstKeptExpiry) {}
+    public record Incoming(Generation target, List<Path> files, long addedRows, KeptWrites.Rest kept) {}
 
     public Ingestion(
             Path directory, RocksDatabase database, Generations generations, HistoryStore history, StepListener steps)
@@ -88,6 +87,60 @@ public final class Ingestion {
         keptWrites = new KeptWrites(directory, database, history, generations);
         links = new IngestLinks(directory);
         links.clear();
+    }
+
+    /** Does whatever the preparation has left. Changes no visible row. No write may be applied from here until {@link #ingest}. */
+    public Incoming collect(Publish publish, List<Path> staged) throws RocksDBException {
+        dropStale(publish);
+        Generation target = switch (publish.mode()) {
+            case MERGE, BEHIND -> generations.current();
+            case REPLACE -> fillHiddenGeneration(publish, staged);
+            case ROLLBACK -> generations.require(publish.rollbackTo());
+        };
+        try {
+            return switch (publish.mode()) {
+                case MERGE -> {
+                    Prepared merge = link(publish, staged);
+                    List<Path> deletes = expandEntityDeletes(publish, staged).filesToIngest(publish);
+                    yield new Incoming(
+                            target, concat(deletes, merge.links()), merge.rows(), keptWrites.finish(publish, staged));
+                }
+                case BEHIND -> {
+                    List<Path> files = filter(publish, staged).filesToIngest(StoredValue.expiryNow(publish.timeMs()));
+                    yield new Incoming(target, files, rowsOf(staged), KeptWrites.Rest.NONE); // it overwrites no write
+                }
+                case REPLACE, ROLLBACK -> new Incoming(target, List.of(), 0, keptWrites.finish(publish, staged));
+            };
+        } catch (IOException e) {
+            throw EngineException.of(directory, "the files of load " + publish.loadId() + " cannot be prepared", e);
+        }
+    }
+
+    /** The kept writes come last in one atomic ingest, so no reader sees a loaded row in their place. */
+    public void ingest(Publish publish, Incoming incoming) throws RocksDBException {
+        List<Path> files = concat(incoming.files(), incoming.kept().files());
+        if (!files.isEmpty() || publish.mode() == LoadMode.MERGE || publish.mode() == LoadMode.BEHIND) {
+            ingestFiles(incoming.target(), publish, files, true);
+            LOG.info("{}: load {}: {} files ingested", directory, publish.loadId(), files.size());
+        }
+        prepared = null;
+        forgetComparisons(); // they were computed against rows that are no longer current
+        if (publish.mode() == LoadMode.BEHIND) {
+            try {
+                relink(List.of()); // links to the files that the filter has copied would hold their space
+            } catch (IOException e) {
+                throw EngineException.of(directory, "the links of load " + publish.loadId() + " cannot be deleted", e);
+            }
+        }
+    }
+
+    /** Called after a generation switch, which leaves no hidden generation. */
+    public void onSwitched() {
+        hidden = null;
+    }
+
+    private static List<Path> concat(List<Path> first, List<Path> second) {
+        return Stream.concat(first.stream(), second.stream()).toList();
     }
 
     /** See {@link EngineStaging#stagePublish}. */
@@ -107,7 +160,7 @@ public final class Ingestion {
         return false;
     }
 
-    public KeptWrites keptWrites() {
+    KeptWrites keptWrites() {
         return keptWrites;
     }
 
@@ -172,85 +225,24 @@ public final class Ingestion {
         return false;
     }
 
-    /** Ingests the load if necessary, and the writes that it keeps. */
-    public Result ingestIfNeeded(Publish publish, List<Path> staged) throws RocksDBException {
-        dropStale(publish);
-        try {
-            Result result = switch (publish.mode()) {
-                case MERGE -> result(publish, ingestIntoCurrent(publish, filesOfMerge(publish, staged)), List.of());
-                case BEHIND -> result(publish, ingestBehind(publish, staged), List.of());
-                case REPLACE -> keepWritesIn(fillHiddenGeneration(publish, staged), publish, staged);
-                case ROLLBACK -> keepWritesIn(generations.require(publish.rollbackTo()), publish, staged);
-            };
-            forgetComparisons(); // they were computed against rows that are no longer current
-            return result;
-        } catch (IOException e) {
-            throw keptWritesFailure(publish, e);
-        } finally {
-            keptWrites.restart(); // after a failure, the files that were taken are exported again
-        }
-    }
-
-    /** The kept writes come last in the same atomic ingest, so no reader sees a loaded row in their place. */
-    private List<Path> filesOfMerge(Publish publish, List<Path> staged) throws RocksDBException, IOException {
-        List<Path> files = new ArrayList<>(expandEntityDeletes(publish, staged).filesToIngest(publish));
-        files.addAll(link(publish, staged).links());
-        if (keptWrites.appliesToLoad(publish.loadId())) {
-            keptWrites.exportRest(publish, staged);
-            files.addAll(keptWrites.take());
-        }
-        return files;
-    }
-
-    /**
-     * Adds the kept writes to a generation that becomes current. In a {@code replace}, the last few need no file, which keeps the publish
-     * short. A rollback ingests all at once: after a crash it is replayed on its own result, which must then be complete.
-     */
-    private Result keepWritesIn(Generation next, Publish publish, List<Path> staged)
-            throws RocksDBException, IOException {
-        if (!keptWrites.appliesToLoad(publish.loadId())) {
-            return result(publish, next, List.of());
-        }
-        Optional<List<RowChange>> rest =
-                publish.mode() == LoadMode.REPLACE ? keptWrites.findRest(publish, staged) : Optional.empty();
-        if (rest.isEmpty()) {
-            keptWrites.exportRest(publish, staged);
-        }
-        ingestKeptWrites(next, publish);
-        return result(publish, next, rest.orElse(List.of()));
-    }
-
-    private Result result(Publish publish, Generation next, List<RowChange> lastWrites) {
-        return keptWrites.appliesToLoad(publish.loadId())
-                ? new Result(next, lastWrites, keptWrites.writeCount(), keptWrites.firstExpiry())
-                : new Result(next, lastWrites, 0, TableMetadata.NO_EXPIRY);
-    }
-
     private void ingestKeptWrites(Generation target, Publish publish) throws RocksDBException {
         List<Path> files = keptWrites.take();
         if (!files.isEmpty()) {
             boolean isIngested = false;
             try {
-                liftStallLimitsFor(target, publish, files);
-                ingest(target, files, true);
+                ingestFiles(target, publish, files, true);
                 isIngested = true;
             } finally {
                 if (!isIngested) {
                     keptWrites.restart();
                 }
             }
-            steps.reached(Step.INGESTED);
         }
     }
 
     private EngineException keptWritesFailure(Publish publish, IOException cause) {
         return EngineException.of(
                 directory, "the writes that load " + publish.loadId() + " keeps cannot be exported", cause);
-    }
-
-    /** Called after a generation switch, which leaves no hidden generation. */
-    public void onSwitched() {
-        hidden = null;
     }
 
     /** Passes written keys to a pending load that depends on the existing rows. Called by the thread that applies mutations. */
@@ -327,19 +319,6 @@ public final class Ingestion {
         return rows;
     }
 
-    /** Number of rows that the load adds to the current generation; 0 if it switches generations. */
-    public long rowsAdded(Publish publish, List<Path> staged) throws RocksDBException {
-        try {
-            return switch (publish.mode()) {
-                case MERGE -> link(publish, staged).rows();
-                case BEHIND -> rowsOf(staged);
-                case REPLACE, ROLLBACK -> 0;
-            };
-        } catch (IOException e) {
-            throw EngineException.of(directory, "the files of load " + publish.loadId() + " cannot be read", e);
-        }
-    }
-
     /** Returns the key ranges of the non-empty files. */
     List<FileKeyRange> rangesOf(List<Path> files) throws RocksDBException, IOException {
         List<FileKeyRange> ranges = new ArrayList<>(files.size());
@@ -378,18 +357,6 @@ public final class Ingestion {
         }
     }
 
-    private Generation ingestBehind(Publish publish, List<Path> staged) throws RocksDBException {
-        try {
-            List<Path> files = filter(publish, staged).filesToIngest(StoredValue.expiryNow(publish.timeMs()));
-            ingestIntoCurrent(publish, files);
-            // Links to the files that were copied would hold their space.
-            relink(List.of());
-            return generations.current();
-        } catch (IOException e) {
-            throw EngineException.of(directory, "the files of load " + publish.loadId() + " cannot be filtered", e);
-        }
-    }
-
     /** Fills a hidden generation with the staged files. */
     private Generation fillHiddenGeneration(Publish publish, List<Path> staged) throws RocksDBException {
         List<Object> inodes;
@@ -410,14 +377,8 @@ public final class Ingestion {
         Generation next = generations.create(publish.loadId());
         // Set before the ingest, so that the next attempt drops the generation if this one fails.
         hidden = new Hidden(next, null);
-        steps.reached(Step.BEFORE_INGEST);
-        if (!linked.isEmpty()) {
-            // Overlapping files are stacked in separate levels, and may fill level 0.
-            liftStallLimitsFor(next, publish, linked);
-            ingest(next, linked, false);
-        }
+        ingestFiles(next, publish, linked, false);
         LOG.info("{}: load {}: created a new generation from {} files", directory, publish.loadId(), linked.size());
-        steps.reached(Step.INGESTED);
         hidden = new Hidden(next, inodes);
         return next;
     }
@@ -455,29 +416,24 @@ public final class Ingestion {
         }
     }
 
-    private Generation ingestIntoCurrent(Publish publish, List<Path> files) throws RocksDBException {
-        Generation current = generations.current();
-        if (!files.isEmpty()) {
-            // A flush since the preparation may have restored the limits.
-            liftStallLimitsFor(current, publish, files);
-        }
-        steps.reached(Step.BEFORE_INGEST);
-        if (!files.isEmpty()) {
-            ingest(current, files, true);
-        }
-        LOG.info("{}: load {}: {} files ingested", directory, publish.loadId(), files.size());
-        steps.reached(Step.INGESTED);
-        // The ingest has moved the links.
-        prepared = null;
-        forgetComparisons();
-        return current;
-    }
-
     /**
      * @param mayHaveSnapshots false for a new generation. Otherwise a snapshot of any generation gives the files a sequence number, and
      * RocksDB rewrites them all to remove it, so that replicas no longer have the same files
      */
-    private void ingest(Generation target, List<Path> linked, boolean mayHaveSnapshots) throws RocksDBException {
+    private void ingestFiles(Generation target, Publish publish, List<Path> linked, boolean mayHaveSnapshots)
+            throws RocksDBException {
+        if (!linked.isEmpty()) {
+            // Overlapping files may fill level 0, and a flush since the preparation may have restored the limits.
+            liftStallLimitsFor(target, publish, linked);
+        }
+        steps.reached(Step.BEFORE_INGEST);
+        if (!linked.isEmpty()) {
+            moveInto(target, linked, mayHaveSnapshots);
+        }
+        steps.reached(Step.INGESTED);
+    }
+
+    private void moveInto(Generation target, List<Path> linked, boolean mayHaveSnapshots) throws RocksDBException {
         // Never enable write_global_seqno: it would modify the staged files.
         try (Pin<Family> family = target.pin();
                 GenerationFilter.Arrival arrival = target.filter().beginArrival();

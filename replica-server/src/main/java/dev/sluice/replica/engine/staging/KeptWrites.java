@@ -40,7 +40,7 @@ import org.rocksdb.RocksDBException;
  * so that the publish itself exports only the last few. Exporting a write again is harmless, so after a failure or a crash the export
  * starts over. Not thread-safe.
  */
-final class KeptWrites {
+public final class KeptWrites {
     /** Bounds a preparation if clients write as fast as it exports. */
     private static final int ROUNDS_MAX = 6;
 
@@ -104,6 +104,16 @@ final class KeptWrites {
     @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Round(HistoryStore.Cut through, byte[] nextKey, long diskBytes) {}
 
+    /**
+     * The kept writes that the target of a publish still lacks: first {@code files}, then {@code lastWrites}.
+     *
+     * @param count the writes of all rounds. A key that was written in several rounds counts in each
+     * @param firstExpiry no row of any round expires earlier
+     */
+    public record Rest(List<Path> files, List<RowChange> lastWrites, long count, long firstExpiry) {
+        static final Rest NONE = new Rest(List.of(), List.of(), 0, TableMetadata.NO_EXPIRY);
+    }
+
     KeptWrites(Path engineDirectory, RocksDatabase database, HistoryStore history, Generations generations)
             throws IOException {
         this.generations = generations;
@@ -163,12 +173,30 @@ final class KeptWrites {
         }
     }
 
-    /** Exports all writes so far, as the last round. */
-    void exportRest(Publish publish, List<Path> stagedFiles) throws RocksDBException, IOException {
-        begin(publish, stagedFiles);
-        finishRound(publish, true);
-        exportFile(publish, false);
-        finishRound(publish, false);
+    /**
+     * Runs the last round. In a {@code replace}, a small one needs no file, which keeps the publish short. The other modes must ingest all
+     * writes at once: readers see a merge immediately, and after a crash a rollback is replayed on its own result.
+     */
+    Rest finish(Publish publish, List<Path> stagedFiles) throws RocksDBException, IOException {
+        try {
+            if (!appliesToLoad(publish.loadId())) {
+                return Rest.NONE;
+            }
+            begin(publish, stagedFiles);
+            finishRound(publish, true);
+            if (publish.mode() == LoadMode.REPLACE) {
+                Batch last = new Batch(MEMORY_BYTES_MAX, null);
+                Progress progress = replay(publish, exportedThrough.decree(), Long.MAX_VALUE, new byte[0], last, null);
+                if (progress.nextKey() == null) {
+                    return new Rest(files(), last.changes, writeCount + progress.writes(), expiries.first());
+                }
+            }
+            exportFile(publish, false);
+            finishRound(publish, false);
+            return new Rest(files(), List.of(), writeCount, expiries.first());
+        } finally {
+            restart(); // if the publish fails, its next attempt exports everything again
+        }
     }
 
     private void finishRound(Publish publish, boolean summarizes) throws RocksDBException, IOException {
@@ -307,19 +335,6 @@ final class KeptWrites {
         }
     }
 
-    /** The writes since the last round; empty if they are too many to hold in memory. No write may be applied meanwhile. */
-    Optional<List<RowChange>> findRest(Publish publish, List<Path> stagedFiles) throws RocksDBException, IOException {
-        begin(publish, stagedFiles);
-        finishRound(publish, true);
-        Batch rest = new Batch(MEMORY_BYTES_MAX, null);
-        Progress progress = replay(publish, exportedThrough.decree(), Long.MAX_VALUE, new byte[0], rest, null);
-        if (progress.nextKey() != null) {
-            return Optional.empty();
-        }
-        writeCount += progress.writes();
-        return Optional.of(rest.changes);
-    }
-
     /** See {@link EngineStaging#previewKeptWrites}. */
     Optional<EngineStaging.KeptPage> preview(long ofLoadId, byte[] fromKey) throws RocksDBException, IOException {
         Publish publish = preparing;
@@ -330,16 +345,6 @@ final class KeptWrites {
         return Optional.of(new EngineStaging.KeptPage(
                 page.changes,
                 replay(publish, 0, Long.MAX_VALUE, fromKey, page, null).nextKey()));
-    }
-
-    /** The number of writes that were exported since the last restart. A key that was written in several rounds counts in each. */
-    long writeCount() {
-        return writeCount;
-    }
-
-    /** No exported row expires earlier. */
-    long firstExpiry() {
-        return expiries.first();
     }
 
     /** The exported files that have not been taken. */

@@ -2,6 +2,7 @@ package dev.sluice.replica.engine.write;
 
 import dev.sluice.replica.engine.EngineStatus;
 import dev.sluice.replica.engine.EngineWriter;
+import dev.sluice.replica.engine.PublishedState;
 import dev.sluice.replica.engine.compaction.LevelCompaction;
 import dev.sluice.replica.engine.db.AppliedState;
 import dev.sluice.replica.engine.db.ExpiryBound;
@@ -19,10 +20,8 @@ import dev.sluice.replica.engine.staging.Ingestion;
 import dev.sluice.replica.history.EntityExpiry;
 import dev.sluice.replica.history.GuardedWrites;
 import dev.sluice.replica.history.HistoryStore;
-import dev.sluice.replica.history.ServingOrder;
 import dev.sluice.replica.history.ServingPeriods;
 import dev.sluice.replica.history.WriteHistory;
-import dev.sluice.replica.history.WriteLedger;
 import dev.sluice.replica.mutation.Change.HistoryMark;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
@@ -32,14 +31,7 @@ import java.util.concurrent.locks.Lock;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
 
-/**
- * Applies mutations to an engine, as {@link EngineWriter} specifies. Only this role advances its {@link AppliedState}.
- *
- * <p>An ingest is durable immediately, but the decree and the published load id only after the next flush. After a crash, the publish of an
- * ingested load may therefore be replayed; this is detected by a live file with the inode of a staged file. Earlier writes lost in such a
- * crash are outside the ingested key ranges, because RocksDB flushes overlapping ones before it ingests. Replaying them after the ingest
- * therefore gives the same result.
- */
+/** Applies mutations to an engine, as {@link EngineWriter} specifies. Only this role advances its {@link AppliedState}. */
 public final class RocksWriter implements EngineWriter {
     private final Guarded<Parts> parts;
     private final Path directory;
@@ -47,7 +39,9 @@ public final class RocksWriter implements EngineWriter {
     private final AppliedState applied;
     private final ExpiryBound expiries;
     private final EngineStatus status;
+    /** Held throughout a publish, so that no preparation, RocksDB checkpoint or drop of a generation runs between its steps. */
     private final Lock publishing;
+
     private final StepListener steps;
 
     /** The dependencies that are valid only while the engine is open. */
@@ -98,7 +92,7 @@ public final class RocksWriter implements EngineWriter {
             long writes = applied.writesSinceSwitch()
                     + EntityExpiry.clientWrites(rows).size();
             long writeMs = status.servingPeriods().writeTimeMs(timeMs, status.history());
-            boolean counts = countsWrites(target.get().generation());
+            boolean counts = status.countsWrites();
             if (counts) {
                 database.put(batch, Fact.WRITES_SINCE_SWITCH, writes);
             }
@@ -166,104 +160,105 @@ public final class RocksWriter implements EngineWriter {
     @Override
     public void publish(long decree, long timeMs, Publish publish, List<Path> staged) {
         requireNext(decree);
+        publishing.lock();
         try (Pin<Parts> pin = parts.pin();
                 WriteBatch batch = new WriteBatch()) {
-            RocksDatabase database = pin.get().database();
-            Ingestion ingestion = pin.get().ingestion();
-            HistoryStore history = pin.get().history();
-            publishing.lock();
-            try {
-                Generation next = generations.current();
-                long writes = applied.writesSinceSwitch();
-                ServingOrder order = generations.order();
-                WriteHistory recorded = history.state();
-                ServingPeriods served = history.periods();
-                long loadedExpiry = expiries.first();
-                GuardedWrites guarded = applied.guardedWrites();
-                List<RowChange> lastWrites = List.of();
-                if (publish.loadId() > applied.publishedLoadId()) {
-                    guarded = guarded.after(publish, recorded);
-                    if (!guarded.equals(applied.guardedWrites())) {
-                        database.put(batch, guarded);
-                    }
-                    loadedExpiry = expiries.of(publish, staged);
-                    expiries.lower(loadedExpiry);
-                    if (!publish.isRestore() && (countsWrites(next) || publish.keepsLedger())) {
-                        writes += ingestion.rowsAdded(publish, staged);
-                        database.put(batch, Fact.WRITES_SINCE_SWITCH, writes);
-                    }
-                    if (!applied.isPublishDurable(database)) {
-                        // Otherwise a crash could replay the previous load on top of this one.
-                        database.flush();
-                    }
-                    Ingestion.Result result = ingestion.ingestIfNeeded(publish, staged);
-                    next = result.generation();
-                    loadedExpiry = Math.min(loadedExpiry, result.firstKeptExpiry());
-                    expiries.lower(loadedExpiry);
-                    lastWrites = result.lastWrites();
-                    generations.startFiltering(database, batch, applied.publishedLoadId());
-                    recorded = recorded.after(
-                            publish,
-                            timeMs,
-                            status.lastWriteMs(),
-                            generations.current().id(),
-                            next.id());
-                    if (!recorded.equals(history.state())) {
-                        database.put(batch, recorded);
-                    }
-                    served = ServingPeriods.after(
-                            publish,
-                            status,
-                            new ServingPeriods.PublishResult(
-                                    recorded, next.id(), writes - applied.writesSinceSwitch(), result.keptWrites()));
-                    database.put(batch, served);
-                    order = order.after(
-                            publish, generations.ids(), generations.current().id(), next.id());
-                    database.put(batch, order, publish.loadId());
-                    database.put(batch, Fact.PUBLISHED_LOAD, publish.loadId());
-                    database.put(batch, Fact.EPOCH, Math.max(applied.epoch(), publish.epoch()));
-                    if (next.id() != generations.current().id()) {
-                        database.put(batch, Fact.GENERATION, next.id());
-                        database.put(batch, Fact.WRITES_SINCE_SWITCH, 0);
-                    }
-                }
-                long firstExpiry = next.id() == generations.current().id() ? expiries.first() : loadedExpiry;
-                database.putDecree(batch, decree, firstExpiry);
-                try (Pin<Family> target = next.pin();
-                        GenerationFilter.Arrival arrival = next.filter().beginArrival()) {
-                    add(batch, target.get(), arrival, lastWrites);
-                    database.write(batch);
-                }
-                expiries.raise(firstExpiry);
-                applied.setWritesSinceSwitch(writes);
-                applied.setGuardedWrites(guarded);
-                generations.setOrder(order);
-                history.onWritten(recorded, served);
-                if (next.id() != generations.current().id()) {
-                    switchTo(pin.get(), next);
-                }
-                applied.onPublished(decree, publish);
-                steps.reached(Step.TOKEN_WRITTEN);
-            } finally {
-                publishing.unlock();
+            if (publish.loadId() > applied.publishedLoadId()) {
+                publishOnce(pin.get(), batch, decree, timeMs, publish, staged);
+            } else {
+                pin.get().database().putDecree(batch, decree, expiries.first());
+                pin.get().database().write(batch);
+                applied.onApplied(decree);
             }
+            steps.reached(Step.TOKEN_WRITTEN);
         } catch (RocksDBException e) {
             throw parts.failure("load " + publish.loadId() + " cannot be published at decree " + decree, e);
+        } finally {
+            publishing.unlock();
         }
     }
 
-    private void switchTo(Parts open, Generation next) {
-        applied.setWritesSinceSwitch(0);
-        generations.switchTo(next);
-        open.ingestion().onSwitched();
-        open.compaction().cancel(); // it works on a generation that is no longer current
+    /**
+     * The steps of a publish, in every mode. An ingest is durable at once, but a batch only after the next flush. Until that flush, the
+     * replica keeps its log and its staged files, and a restart runs all steps again.
+     */
+    private void publishOnce(Parts open, WriteBatch batch, long decree, long timeMs, Publish publish, List<Path> staged)
+            throws RocksDBException {
+        RocksDatabase database = open.database();
+
+        // 1. Make the previous publish durable, or a restart could replay that load on top of this one.
+        //    A crash leaves the old rows.
+        if (!applied.isPublishDurable(database)) {
+            database.flush();
+        }
+
+        // 2. Collect the incoming rows and the client writes that they must not replace. Most are prepared already.
+        //    A crash leaves scratch files and perhaps a hidden generation. A restart deletes both.
+        Ingestion.Incoming incoming = open.ingestion().collect(publish, staged);
+        Generation target = incoming.target();
+        long incomingExpiry =
+                Math.min(expiries.of(publish, staged), incoming.kept().firstExpiry());
+
+        // 3. Calculate the new metadata. A crash leaves the same as after step 2.
+        PublishedState next = PublishedState.after(
+                status, publish, timeMs, incoming.addedRows(), incoming.kept().count());
+        boolean switches = next.generation() != generations.current().id();
+
+        // 4. Ingest the files atomically. Readers now see a merge or a behind load.
+        //    A crash leaves the files in the target, under the old metadata. Running the steps again is harmless:
+        //    - a merge recognizes its files by their inodes, and a behind load skips the rows that exist;
+        //    - a replace fills a new hidden generation, and a rollback applies the same writes again.
+        //    RocksDB first flushes earlier writes that overlap the files, so the log replays none over a loaded row.
+        expiries.lower(incomingExpiry);
+        open.ingestion().ingest(publish, incoming);
+        expiries.lower(incomingExpiry); // again, because an expiry scan that began meanwhile misses the new rows
+
+        // 5. Write the metadata, the decree and the last kept writes in one batch.
+        //    A crash leaves the complete publish if the batch was flushed, and otherwise the same as after step 4.
+        long firstExpiry = switches ? incomingExpiry : expiries.first();
+        putMetadata(database, batch, publish, next, switches);
+        database.putDecree(batch, decree, firstExpiry);
+        try (Pin<Family> family = target.pin();
+                GenerationFilter.Arrival arrival = target.filter().beginArrival()) {
+            add(batch, family.get(), arrival, incoming.kept().lastWrites());
+            database.write(batch);
+        }
+
+        // 6. Update the copies in memory. Readers now see a replace or a rollback.
+        //    A crash leaves the same as after step 5.
+        expiries.raise(firstExpiry);
+        applied.setGuardedWrites(next.guardedWrites());
+        generations.setOrder(next.order());
+        applied.setWritesSinceSwitch(next.writesSinceSwitch());
+        open.history().onWritten(next.history(), next.periods());
+        if (switches) {
+            generations.switchTo(target);
+            open.ingestion().onSwitched();
+            open.compaction().cancel(); // it works on a generation that is no longer current
+        }
+        applied.onPublished(decree, next);
     }
 
-    /** Without a ledger, the write count matters only for a rollback, which is impossible before the first generation switch. */
-    private boolean countsWrites(Generation target) {
-        return status.servingPeriods() instanceof WriteLedger
-                || target.id() != 0
-                || generations.ids().size() > 1;
+    private void putMetadata(
+            RocksDatabase database, WriteBatch batch, Publish publish, PublishedState next, boolean switches)
+            throws RocksDBException {
+        database.put(batch, Fact.PUBLISHED_LOAD, next.loadId());
+        database.put(batch, Fact.EPOCH, next.epoch());
+        database.put(batch, next.periods());
+        database.put(batch, next.order(), next.loadId());
+        if (switches) {
+            database.put(batch, Fact.GENERATION, next.generation());
+        }
+        if (switches || PublishedState.countsAddedRows(status, publish)) {
+            database.put(batch, Fact.WRITES_SINCE_SWITCH, next.writesSinceSwitch());
+        }
+        if (!next.guardedWrites().equals(status.guardedWrites())) {
+            database.put(batch, next.guardedWrites());
+        }
+        if (!next.history().equals(status.history())) {
+            database.put(batch, next.history());
+        }
+        generations.startFiltering(database, batch, status.publishedLoadId());
     }
 
     private void requireNext(long decree) {

@@ -8,9 +8,8 @@ import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.replica.engine.EngineCompaction.CompactionMark;
 import dev.sluice.replica.engine.EngineException;
+import dev.sluice.replica.engine.PublishedState;
 import dev.sluice.replica.history.ServingOrder;
-import dev.sluice.replica.history.WriteLedger;
-import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -179,18 +178,22 @@ record EngineState(
                 lastWriteMs);
     }
 
-    EngineState published(long loadId, long newEpoch) {
+    /** Takes the metadata of a publish, and the rows of the generation that it makes current. Keeps the other generations. */
+    EngineState published(PublishedState next, NavigableMap<byte[], byte[]> newRows) {
+        var others = new TreeMap<>(kept);
+        others.put(generation, rows);
+        others.remove(next.generation());
         return new EngineState(
                 decree,
-                loadId,
-                Math.max(epoch, newEpoch),
-                generation,
-                writes,
-                rows,
-                kept,
-                order,
+                next.loadId(),
+                next.epoch(),
+                next.generation(),
+                next.writesSinceSwitch(),
+                newRows,
+                others,
+                next.order(),
                 compaction,
-                history,
+                history.with(next.history(), next.periods()).with(next.guardedWrites()),
                 lastWriteMs);
     }
 
@@ -234,10 +237,6 @@ record EngineState(
                 decree, publishedLoadId, epoch, generation, writes, rows, kept, order, mark, history, lastWriteMs);
     }
 
-    boolean countsWrites() {
-        return history.periods() instanceof WriteLedger || generation != 0 || !kept.isEmpty();
-    }
-
     EngineState written(int count) {
         return new EngineState(
                 decree,
@@ -248,28 +247,6 @@ record EngineState(
                 rows,
                 kept,
                 order,
-                compaction,
-                history,
-                lastWriteMs);
-    }
-
-    /** Switches to another generation and keeps the current one. */
-    EngineState switchedTo(Publish publish, long id, NavigableMap<byte[], byte[]> newRows) {
-        if (id == generation) {
-            return this;
-        }
-        var others = new TreeMap<>(kept);
-        others.remove(id);
-        others.put(generation, rows);
-        return new EngineState(
-                decree,
-                publishedLoadId,
-                epoch,
-                id,
-                0,
-                newRows,
-                others,
-                order.after(publish, kept.keySet(), generation, id),
                 compaction,
                 history,
                 lastWriteMs);

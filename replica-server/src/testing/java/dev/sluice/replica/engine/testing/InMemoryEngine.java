@@ -13,6 +13,7 @@ import dev.sluice.replica.engine.EngineSnapshot;
 import dev.sluice.replica.engine.EngineStaging;
 import dev.sluice.replica.engine.EngineStatus;
 import dev.sluice.replica.engine.EngineWriter;
+import dev.sluice.replica.engine.PublishedState;
 import dev.sluice.replica.engine.StoredFile;
 import dev.sluice.replica.engine.testing.InMemoryEngineFactory.Step;
 import dev.sluice.replica.history.EntityExpiry;
@@ -216,7 +217,7 @@ final class InMemoryEngine
                 rows.stream().filter(row -> !EntityExpiry.isMarker(row)).toList();
         List<RowChange> recorded = EntityExpiry.clientWrites(rows);
         current = current.with(decree, stored, allowsBehind)
-                .written(current.countsWrites() ? recorded.size() : 0)
+                .written(countsWrites() ? recorded.size() : 0)
                 .writtenAt(rows.isEmpty() ? 0 : servingPeriods().writeTimeMs(timeMs, history()))
                 .recorded(current.history()
                         .with(decree, timeMs, recorded)
@@ -298,41 +299,24 @@ final class InMemoryEngine
             if (durable.publishedLoadId() != current.publishedLoadId()) {
                 makeDurable();
             }
-            long to = switch (publish.mode()) {
-                case MERGE, BEHIND -> current.generation();
-                case REPLACE -> publish.loadId();
-                case ROLLBACK -> publish.rollbackTo();
-            };
-            NavigableMap<byte[], byte[]> target = switch (publish.mode()) {
-                case MERGE, BEHIND -> null;
+            boolean addsRows = publish.mode() == LoadMode.MERGE || publish.mode() == LoadMode.BEHIND;
+            NavigableMap<byte[], byte[]> incoming = switch (publish.mode()) {
+                case MERGE, BEHIND -> union(staged);
                 case REPLACE -> fill(publish, staged);
                 case ROLLBACK -> kept(publish);
             };
-            WriteReplay replay = new WriteReplay(
-                    publish,
-                    history(),
-                    servingPeriods(),
-                    rowsOf(target == null ? union(staged) : target),
-                    rowsOf(current.rows()));
+            WriteReplay replay =
+                    new WriteReplay(publish, history(), servingPeriods(), rowsOf(incoming), rowsOf(current.rows()));
             List<RowChange> keptWrites =
                     history().isPinnedFor(publish.loadId()) ? current.history().replay(replay) : List.of();
-            WriteHistory recorded = history().after(publish, timeMs, lastWriteMs(), current.generation(), to);
-            int mergedRows = target == null && !publish.isRestore() && (current.countsWrites() || publish.keepsLedger())
-                    ? read(staged).stream().mapToInt(List::size).sum()
-                    : 0;
-            ServingPeriods periods = ServingPeriods.after(
-                    publish, this, new ServingPeriods.PublishResult(recorded, to, mergedRows, replay.writeCount()));
-            switch (publish.mode()) {
-                case MERGE, BEHIND -> ingest(publish, staged, keptWrites);
-                case REPLACE -> current = current.switchedTo(publish, publish.loadId(), fill(publish, staged));
-                case ROLLBACK -> current = current.switchedTo(publish, publish.rollbackTo(), kept(publish));
+            int addedRows =
+                    addsRows ? read(staged).stream().mapToInt(List::size).sum() : 0;
+            PublishedState next = PublishedState.after(this, publish, timeMs, addedRows, replay.writeCount());
+            if (addsRows) {
+                ingest(publish, staged, keptWrites);
             }
-            current = current.with(current.decree(), keptWrites, allowsBehind)
-                    .written(mergedRows)
-                    .recorded(current.history()
-                            .with(recorded, periods)
-                            .with(guardedWrites().after(publish, history())))
-                    .published(publish.loadId(), publish.epoch());
+            current = current.published(next, addsRows ? current.rows() : incoming)
+                    .with(decree, keptWrites, allowsBehind);
             discardPrepared();
         }
         current = current.with(decree, List.of());
