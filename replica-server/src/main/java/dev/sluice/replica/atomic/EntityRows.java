@@ -81,7 +81,7 @@ final class EntityRows implements AutoCloseable {
     /** Passes the rows of an entity from this key on, until the visitor returns false. The visitor may change the row that it is given. */
     void visit(byte[] from, Predicate<Live> visitor) {
         if (cursor == null) {
-            cursor = snapshot.rangeCursor(StoredValue.expiryNow(wallMs), SkipLimit.NONE);
+            cursor = snapshot.rangeCursor(values.format(), StoredValue.expiryNow(wallMs), SkipLimit.NONE);
         }
         EngineSnapshot.RangeCursor rows = cursor;
         byte[] end = StoredKey.after(EntityTombstone.entityOf(from));

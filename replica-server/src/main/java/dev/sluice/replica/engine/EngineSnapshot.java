@@ -1,6 +1,7 @@
 package dev.sluice.replica.engine;
 
 import dev.sluice.bulkload.checkpoint.IngestedLayers;
+import dev.sluice.common.data.ValueFormat;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -34,12 +35,16 @@ public interface EngineSnapshot extends AutoCloseable {
     /** Loads the blocks at a stored key into the cache, without copying a value to the heap. */
     default void prefetch(byte[] key) {}
 
-    /** Opens a cursor for the reads of clients. It may omit rows that have expired at {@code expiryNow}. One thread uses it at a time. */
-    RangeCursor rangeCursor(int expiryNow, SkipLimit limit);
+    /**
+     * Opens a cursor for the reads of clients. It may omit rows that have expired at {@code expiryNow}. One thread uses it at a time.
+     *
+     * @param format must be the app's value version, because later cursors skip the rows that this one finds expired
+     */
+    RangeCursor rangeCursor(ValueFormat format, int expiryNow, SkipLimit limit);
 
-    /** Opens such a cursor that omits no stored row. */
+    /** Opens such a cursor that omits no stored row: at time 0, nothing has expired in any format. */
     default RangeCursor rangeCursor() {
-        return rangeCursor(0, SkipLimit.NONE);
+        return rangeCursor(ValueFormat.V1, 0, SkipLimit.NONE);
     }
 
     /** Like {@link #cursor}, for a backward read that needs no row before {@code first}, and must not pay for the deleted ones there. */

@@ -4,6 +4,7 @@ import static dev.sluice.replica.engine.EngineSnapshot.RangeCursor.copy;
 
 import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.data.StoredValue;
+import dev.sluice.common.data.ValueFormat;
 import dev.sluice.replica.engine.EngineSnapshot.SkipLimit;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +20,7 @@ public final class EntityCount {
     /** No hash key has this length. */
     private static final byte[] END = {(byte) 0xff, (byte) 0xff};
 
+    private final ValueFormat format;
     private final int expiryNow;
     private byte @Nullable [] lastEntity;
     private long entities;
@@ -27,19 +29,20 @@ public final class EntityCount {
     private long deadRun;
     private long longestDeadRun;
 
-    private EntityCount(int expiryNow) {
+    private EntityCount(ValueFormat format, int expiryNow) {
+        this.format = format;
         this.expiryNow = expiryNow;
     }
 
     /** Rows that have expired at {@code expiryNow} (seconds since 2016) do not count. */
-    public static long estimate(EngineReader engine, int expiryNow) {
+    public static long estimate(EngineReader engine, ValueFormat format, int expiryNow) {
         long storedRows = engine.estimatedRows();
         int wanted = storedRows <= SCANNED_ROWS_MAX ? SCANNED_ROWS_MAX : SAMPLED_ROWS;
         // An extrapolation must see the expired rows and the tombstones of loads, which RocksDB counts as rows.
         try (EngineSnapshot snapshot = engine.snapshot();
                 EngineSnapshot.RangeCursor cursor =
-                        snapshot.rangeCursor(storedRows <= SCANNED_ROWS_MAX ? expiryNow : 0, SkipLimit.NONE)) {
-            EntityCount first = new EntityCount(expiryNow);
+                        snapshot.rangeCursor(format, storedRows <= SCANNED_ROWS_MAX ? expiryNow : 0, SkipLimit.NONE)) {
+            EntityCount first = new EntityCount(format, expiryNow);
             boolean hasMore = cursor.seek(new byte[0], END);
             for (; hasMore && first.needsMore(wanted); hasMore = cursor.next()) {
                 first.add(copy(cursor.key()), copy(cursor.value()));
@@ -47,15 +50,15 @@ public final class EntityCount {
             if (!hasMore) {
                 return first.entities;
             }
-            EntityCount sample = first.entities > 0 ? first : ofLastRows(snapshot, expiryNow);
+            EntityCount sample = first.entities > 0 ? first : ofLastRows(snapshot, format, expiryNow);
             double perRow = (double) sample.entities / Math.max(1, sample.rows - sample.longestDeadRun);
             // Deletes of absent keys lower RocksDB's estimate, down to 0.
             return Math.max(sample.entities, first.entities + Math.round(perRow * (storedRows - first.rows)));
         }
     }
 
-    private static EntityCount ofLastRows(EngineSnapshot snapshot, int expiryNow) {
-        EntityCount last = new EntityCount(expiryNow);
+    private static EntityCount ofLastRows(EngineSnapshot snapshot, ValueFormat format, int expiryNow) {
+        EntityCount last = new EntityCount(format, expiryNow);
         try (EngineSnapshot.Cursor cursor = snapshot.uncachedCursor()) {
             for (cursor.seekForPrevious(END); cursor.isValid() && last.needsMore(SAMPLED_ROWS); cursor.previous()) {
                 last.add(cursor.key(), cursor.value());
@@ -71,7 +74,7 @@ public final class EntityCount {
     private void add(byte[] key, byte[] value) {
         rows++;
         bytes += key.length + value.length;
-        if (StoredValue.hasExpired(value, expiryNow)) {
+        if (format.isValid(value) && StoredValue.isExpired(format.expireTsSeconds(value), expiryNow)) {
             longestDeadRun = Math.max(longestDeadRun, ++deadRun);
             return;
         }

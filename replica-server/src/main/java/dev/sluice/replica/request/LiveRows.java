@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 record LiveRows(TableValueCodec values, long wallMs, RequestCounts counts) {
     /** Opens a cursor that may omit some of the expired rows. */
     EngineSnapshot.RangeCursor cursorOf(EngineSnapshot snapshot) {
-        return snapshot.rangeCursor(StoredValue.expiryNow(wallMs), SkipLimit.NONE);
+        return snapshot.rangeCursor(values.format(), StoredValue.expiryNow(wallMs), SkipLimit.NONE);
     }
 
     /** Returns the stored value, or null if the row is absent or expired. */

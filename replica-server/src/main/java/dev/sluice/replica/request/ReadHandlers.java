@@ -260,7 +260,8 @@ final class ReadHandlers {
                 DataRpcs.ESTIMATE_ENTITIES,
                 (request, rules, partition) -> true,
                 (replica, rows, rules, nothing, memory) -> new CountResponse()
-                        .setCount(EntityCount.estimate(replica.rows(), StoredValue.expiryNow(clock.wallMs()))),
+                        .setCount(EntityCount.estimate(
+                                replica.rows(), rules.values().format(), StoredValue.expiryNow(clock.wallMs()))),
                 reply -> 0,
                 false);
         onEntities(handlers);

@@ -320,7 +320,8 @@ final class Scans implements AutoCloseable {
             this.position = range.first();
             this.snapshot = rows.snapshot();
             try {
-                this.cursor = snapshot.rangeCursor(StoredValue.expiryNow(wallMs), this::stopsAt);
+                this.cursor =
+                        snapshot.rangeCursor(rules.values().format(), StoredValue.expiryNow(wallMs), this::stopsAt);
             } catch (RuntimeException e) {
                 snapshot.close();
                 throw e;

@@ -1,6 +1,7 @@
 package dev.sluice.replica.storage;
 
 import dev.sluice.bulkload.checkpoint.IngestedLayers;
+import dev.sluice.common.data.ValueFormat;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineCompaction;
 import dev.sluice.replica.engine.EngineDigest;
@@ -241,8 +242,8 @@ public final class CorruptionReportingEngine implements EngineReader, EngineMain
         }
 
         @Override
-        public RangeCursor rangeCursor(int expiryNow, SkipLimit limit) {
-            return new WatchedRangeCursor(watch(() -> snapshot.rangeCursor(expiryNow, limit)));
+        public RangeCursor rangeCursor(ValueFormat format, int expiryNow, SkipLimit limit) {
+            return new WatchedRangeCursor(watch(() -> snapshot.rangeCursor(format, expiryNow, limit)));
         }
 
         @Override

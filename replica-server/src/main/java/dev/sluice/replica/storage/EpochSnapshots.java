@@ -1,5 +1,6 @@
 package dev.sluice.replica.storage;
 
+import dev.sluice.common.data.ValueFormat;
 import dev.sluice.common.time.Clock;
 import dev.sluice.replica.engine.EngineSnapshot;
 import dev.sluice.replica.engine.EntityFilter;
@@ -268,8 +269,8 @@ public final class EpochSnapshots {
         }
 
         @Override
-        public RangeCursor rangeCursor(int expiryNow, SkipLimit limit) {
-            return taken.rangeCursor(expiryNow, limit);
+        public RangeCursor rangeCursor(ValueFormat format, int expiryNow, SkipLimit limit) {
+            return taken.rangeCursor(format, expiryNow, limit);
         }
 
         @Override

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.bulkload.checkpoint.IngestedLayers;
+import dev.sluice.common.data.ValueFormat;
 import dev.sluice.replica.engine.EngineCompaction.CompactionMark;
 import dev.sluice.replica.engine.EngineSnapshot.Cursor;
 import dev.sluice.replica.engine.EngineSnapshot.ForwardCursor;
@@ -202,7 +203,7 @@ class EngineCloseStressTest {
                             cursor.seek(KEY, new byte[] {-1});
                         }
                     },
-                    snapshot -> snapshot.rangeCursor(1, EngineSnapshot.SkipLimit.NONE)
+                    snapshot -> snapshot.rangeCursor(ValueFormat.V1, 1, EngineSnapshot.SkipLimit.NONE)
                             .close(),
                     snapshot -> snapshot.cursorDownTo(KEY).close(),
                     snapshot -> snapshot.cursor().close(),

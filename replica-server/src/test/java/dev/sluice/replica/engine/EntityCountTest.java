@@ -10,6 +10,7 @@ import dev.sluice.bulkload.sst.SstOptions;
 import dev.sluice.bulkload.sst.SstWriter;
 import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.data.StoredValue;
+import dev.sluice.common.data.ValueFormat;
 import dev.sluice.replica.engine.rocks.RocksEngineFactory;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.wire.bulkload.LoadMode;
@@ -55,7 +56,8 @@ final class EntityCountTest {
             engine.writer().publish(1, new Publish(1, LoadMode.REPLACE, 1, ""), staged);
 
             long live = (long) entities - (to - from) / step;
-            assertThat(EntityCount.estimate(engine.reader(), 1_000)).isCloseTo(live, withinPercentage(5));
+            assertThat(EntityCount.estimate(engine.reader(), ValueFormat.V1, 1_000))
+                    .isCloseTo(live, withinPercentage(5));
         }
     }
 }

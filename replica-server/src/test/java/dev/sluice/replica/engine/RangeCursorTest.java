@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.data.StoredValue;
+import dev.sluice.common.data.ValueFormat;
 import dev.sluice.replica.engine.EngineSnapshot.RangeCursor;
 import dev.sluice.replica.engine.rocks.RocksEngineFactory;
 import dev.sluice.replica.mutation.Change.Publish;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** A cursor that jumps over dead rows returns the live rows of a plain map, whatever other cursors have seen. */
@@ -38,17 +40,20 @@ final class RangeCursorTest {
     @TempDir
     Path directory;
 
+    private ValueFormat format = ValueFormat.V1;
+
     /** The model has the expiry of each key. */
     private record View(EngineSnapshot snapshot, NavigableMap<Integer, Integer> model) {}
 
     static LongStream seeds() {
         long first = Long.getLong("sluice.seeds.first", 0);
-        return LongStream.range(first, first + Effort.seeds(2, 100));
+        return LongStream.range(first, first + Effort.seeds(3, 100));
     }
 
     @ParameterizedTest
     @MethodSource("seeds")
     void noLiveRowIsHidden(long seed) {
+        format = ValueFormat.valueOf("V" + Math.floorMod(seed, 3));
         SplittableRandom random = new SplittableRandom(seed);
         NavigableMap<Integer, Integer> model = new TreeMap<>();
         List<View> views = new ArrayList<>();
@@ -100,6 +105,32 @@ final class RangeCursorTest {
         }
     }
 
+    /** The second time is in 2092, when the first bytes of every value of version 2 look like a past expiry of version 1. */
+    @ParameterizedTest
+    @CsvSource({"V0, 100", "V1, 100", "V2, 100", "V2, -0x70000000"})
+    void everyValueVersionSkipsItsExpiredRowsAndNoOthers(ValueFormat version, int now) {
+        format = version;
+        try (RocksEngineFactory factory = new RocksEngineFactory(EngineOptions.DEFAULT);
+                Engine engine = factory.open(directory, false)) {
+            apply(engine, IntStream.range(0, 1_000).mapToObj(i -> row(i, now)).toList());
+            assertThat(EntityCount.estimate(engine.reader(), format, now)).isZero();
+            apply(
+                    engine,
+                    IntStream.range(1_000, 1_200)
+                            .mapToObj(i -> row(i, i < 1_100 ? now + 1 : StoredValue.NEVER))
+                            .toList());
+
+            try (EngineSnapshot snapshot = engine.reader().snapshot();
+                    RangeCursor cursor = snapshot.rangeCursor(format, now, EngineSnapshot.SkipLimit.NONE)) {
+                assertThat(read(snapshot, 0, KEYS, now, false)).hasSize(200);
+                assertThat(read(snapshot, 0, KEYS, now, false)).hasSize(200);
+                assertThat(read(snapshot, 0, KEYS, now - 1, false)).hasSize(1_200);
+                assertThat(cursor.seek(key(0), key(KEYS))).isTrue();
+                assertThat(cursor.key().getInt(3)).as("rows skipped").isBetween(900, 1_000);
+            }
+        }
+    }
+
     @Test
     void aRowThatKeepsMovingIntoDeadRangesIsAlwaysFound() {
         try (RocksEngineFactory factory = new RocksEngineFactory(EngineOptions.DEFAULT);
@@ -123,13 +154,13 @@ final class RangeCursorTest {
         }
     }
 
-    private static List<Integer> read(EngineSnapshot snapshot, int from, int to, int now, boolean stops) {
+    private List<Integer> read(EngineSnapshot snapshot, int from, int to, int now, boolean stops) {
         List<Integer> live = new ArrayList<>();
         Queue<byte[]> starts = new ArrayDeque<>(List.of(key(from)));
-        try (RangeCursor cursor = snapshot.rangeCursor(now, (key, entries) -> stops && starts.add(key))) {
+        try (RangeCursor cursor = snapshot.rangeCursor(format, now, (key, entries) -> stops && starts.add(key))) {
             while (!starts.isEmpty()) {
                 for (boolean isOnRow = cursor.seek(starts.remove(), key(to)); isOnRow; isOnRow = cursor.next()) {
-                    if (!StoredValue.hasExpired(RangeCursor.copy(cursor.value()), now)) {
+                    if (!StoredValue.isExpired(format.expireTsSeconds(RangeCursor.copy(cursor.value())), now)) {
                         live.add(cursor.key().getInt(3));
                     }
                 }
@@ -142,8 +173,8 @@ final class RangeCursorTest {
         engine.writer().apply(engine.status().appliedDecree() + 1, rows);
     }
 
-    private static RowChange row(int number, int expiry) {
-        return new RowChange(key(number), StoredValue.of(expiry, 0, new byte[1]));
+    private RowChange row(int number, int expiry) {
+        return new RowChange(key(number), format.of(expiry, 0, new byte[1]));
     }
 
     /** Some keys are too long for a reused bound. */

@@ -4,6 +4,7 @@ import static dev.sluice.replica.engine.filter.DeadRanges.later;
 import static dev.sluice.replica.engine.filter.DeadRanges.precedes;
 
 import dev.sluice.common.data.StoredValue;
+import dev.sluice.common.data.ValueFormat;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.EngineSnapshot;
 import dev.sluice.replica.engine.EngineSnapshot.SkipLimit;
@@ -40,6 +41,7 @@ final class RocksRangeCursor implements EngineSnapshot.RangeCursor {
     private final Path directory;
     private final Runnable unpin;
     private final DeadRanges deadRanges;
+    private final ValueFormat format;
     private final DeadRanges.Reader reader;
     private final SkipLimit limit;
     private final LimitedIterator stepping;
@@ -84,11 +86,13 @@ final class RocksRangeCursor implements EngineSnapshot.RangeCursor {
             Path directory,
             Family family,
             Snapshot snapshot,
+            ValueFormat format,
             DeadRanges.Reader reader,
             SkipLimit limit,
             Runnable unpin) {
         this.directory = directory;
         this.unpin = unpin;
+        this.format = format;
         this.reader = reader;
         this.limit = limit;
         deadRanges = family.generation().filter().deadRanges();
@@ -227,7 +231,7 @@ final class RocksRangeCursor implements EngineSnapshot.RangeCursor {
             read = ByteBuffer.wrap(iterator.value());
             value = length > BUFFER_BYTES_MAX ? value : read;
         }
-        rowExpiry = length < StoredValue.HEADER_BYTES ? StoredValue.NEVER : StoredValue.expireTsSeconds(read.array());
+        rowExpiry = length < format.headerBytes() ? StoredValue.NEVER : format.expireTsSeconds(read.array());
         hasExpired = StoredValue.isExpired(rowExpiry, reader.expiryNow());
         return read.limit(length);
     }

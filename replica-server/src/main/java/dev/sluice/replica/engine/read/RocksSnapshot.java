@@ -2,6 +2,7 @@ package dev.sluice.replica.engine.read;
 
 import dev.sluice.bulkload.checkpoint.IngestedLayers;
 import dev.sluice.bulkload.rows.Tombstone;
+import dev.sluice.common.data.ValueFormat;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.EngineSnapshot;
 import dev.sluice.replica.engine.EntityFilter;
@@ -205,12 +206,13 @@ final class RocksSnapshot implements EngineSnapshot {
     }
 
     @Override
-    public RangeCursor rangeCursor(int expiryNow, SkipLimit limit) {
+    public RangeCursor rangeCursor(ValueFormat format, int expiryNow, SkipLimit limit) {
         Pin<View> pin = view.pin();
         return new RocksRangeCursor(
                 directory,
                 pin.get().family,
                 pin.get().snapshot,
+                format,
                 new DeadRanges.Reader(arrivals, sequence, expiryNow),
                 limit,
                 pin::close);

@@ -1,6 +1,7 @@
 package dev.sluice.replica.engine.testing;
 
 import dev.sluice.bulkload.rows.Tombstone;
+import dev.sluice.common.data.ValueFormat;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.EngineSnapshot;
 import java.nio.ByteBuffer;
@@ -35,7 +36,7 @@ final class InMemorySnapshot implements EngineSnapshot {
     }
 
     @Override
-    public RangeCursor rangeCursor(int expiryNow, SkipLimit limit) {
+    public RangeCursor rangeCursor(ValueFormat format, int expiryNow, SkipLimit limit) {
         Cursor cursor = cursor();
         return new RangeCursor() {
             private byte[] bound = {};
