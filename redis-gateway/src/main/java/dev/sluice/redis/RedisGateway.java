@@ -116,6 +116,7 @@ public final class RedisGateway implements AutoCloseable {
         boolean allowsWrites = config.get(GatewayOptions.ALLOW_WRITES);
         ClientOptions options = clientOptions(timeoutMs);
         if (allowsWrites) {
+            resendWarning.onStart(writeTimeoutMs);
             // A write has only one attempt.
             options = options.withAttemptTimeoutMs(Math.max(
                     options.attemptTimeoutMs(),

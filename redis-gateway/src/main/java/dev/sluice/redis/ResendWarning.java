@@ -1,8 +1,9 @@
 package dev.sluice.redis;
 
+import dev.sluice.redis.command.ClientLibrary;
 import java.util.function.Consumer;
 
-/** Warns, at most once a minute, that clients give up on increments before the gateway does. Thread-safe. */
+/** Warns that clients may give up on increments before the gateway does. Reports disconnects at most once a minute. Thread-safe. */
 final class ResendWarning {
     private static final long INTERVAL_MS = 60_000;
 
@@ -12,6 +13,16 @@ final class ResendWarning {
 
     ResendWarning(Consumer<String> log) {
         this.log = log;
+    }
+
+    /** The option applies to all clients, but may have been chosen for one of them. */
+    void onStart(int configuredMs) {
+        if (configuredMs >= ClientLibrary.RESEND_MS_MAX) {
+            log.accept(
+                    "write_timeout_ms is " + configuredMs
+                            + ". With their default timeouts, go-redis, redis-rb and redis-py 8 resend a slow increment sooner, and it may count twice."
+                            + " Remove the option unless every client that resends waits longer. redis-py needs it only for a socket_timeout below 4 s");
+        }
     }
 
     synchronized void onDisconnect(String connection, long waitedMs, int timeoutMs, long nowMs) {

@@ -363,6 +363,14 @@ final class WritesTest {
         assertThat(gateway.warnings).hasSize(2).last().asString().contains("59 more");
     }
 
+    @ParameterizedTest
+    @CsvSource({"0, 0", "4700, 0", "5000, 1", "9700, 1"})
+    void aTimeoutThatOutlastsTheResendsIsLoggedAtTheStart(int configuredMs, int warnings) {
+        new ResendWarning(gateway.warnings::add).onStart(configuredMs);
+
+        assertThat(gateway.warnings).hasSize(warnings).allMatch(line -> line.contains("go-redis"));
+    }
+
     private static String forKeys(int count, String pattern) {
         return IntStream.range(0, count)
                 .mapToObj(i -> pattern.replace("#", "table:" + i))

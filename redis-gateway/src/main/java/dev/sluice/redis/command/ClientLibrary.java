@@ -24,7 +24,7 @@ public enum ClientLibrary {
             Stream.of(values()).mapToInt(each -> each.writeTimeoutMs).max().orElseThrow();
 
     /** The longest default timeout of a library that resends. */
-    private static final int RESEND_MS_MAX = 5_000;
+    public static final int RESEND_MS_MAX = 5_000;
 
     /** Frameworks append their own name to that of the library, and GLIDE appends its language. */
     private static final Map<String, ClientLibrary> BY_PREFIX = Map.ofEntries(
