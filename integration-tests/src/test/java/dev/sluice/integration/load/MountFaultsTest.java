@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.sluice.dist.onebox.OneboxProcesses;
 import dev.sluice.integration.process.FastStartupJvmOptions;
 import dev.sluice.integration.process.FaultyDisks;
 import dev.sluice.shell.load.LoadCommand;
@@ -66,8 +67,8 @@ final class MountFaultsTest {
         List<String> command = new ArrayList<>(faults.commandPrefix());
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(FastStartupJvmOptions.withClassArchive());
-        command.addAll(List.of(
-                "-Djava.io.tmpdir=" + directory, "-cp", System.getProperty("java.class.path"), Tool.class.getName()));
+        command.addAll(
+                List.of("-Djava.io.tmpdir=" + directory, "-cp", OneboxProcesses.OUR_CLASSES, Tool.class.getName()));
         tool = new ProcessBuilder(command).redirectErrorStream(true).start();
         cluster = new LoadCluster(directory);
         cluster.create(APP, 1);
