@@ -460,7 +460,7 @@ struct CheckpointOrder {
     12: optional bool withTombstones;        // deleted keys are written too; only since format 7
     13: optional bool marked;                // true: write only where the leader's marker is; false: do not start yet; absent: there is no marker
     14: optional bool afterLoad;             // no parent, but not ordered as a full checkpoint: layers above loaded files are allowed
-    15: optional bool markerFailed;  // the leader could not write the marker, so waiting for it is futile
+    15: optional bool waitsForMarker;        // a writer that misses the marker waits for a late mount, instead of failing at once
 }
 
 // The complete desired state of one partition, sent to each of its members and learners.

@@ -120,7 +120,7 @@ final class ProductionMonthTest {
         cluster.servers().forEach(server -> server.useFaults(store));
         cluster.replicaServers().get(0).useFaults(ofOneServer);
         CalmNights nights = new CalmNights(cluster, guide, startOldRelease(), directory.resolve("nightly"));
-        for (int day = 1; day <= Effort.count(3, NIGHTS); day++) {
+        for (int day = 1; day <= Integer.getInteger("sluice.days", Effort.count(3, NIGHTS)); day++) {
             // A fault begins before the backup is due, so it affects both the backup and the load.
             switch (day % 6) {
                 case 2 -> mounts.forEach(mount -> mount.hang(cluster.store()));
@@ -136,6 +136,10 @@ final class ProductionMonthTest {
                 cluster.awaitFormat(FormatVersions.NEWEST);
                 nights.upgrade();
             } else {
+                if (day % 6 == 3) {
+                    // The other members write the backup, without a wait for the mount.
+                    cluster.awaitBackup("users");
+                }
                 Duration fault = Duration.ofSeconds(day == 8 || day == 9 ? 105 : day == 3 ? 0 : 10);
                 List<String> exitCodes = nights.runNight(script -> {
                     nights.letWait(script, fault);

@@ -97,8 +97,8 @@ public final class CheckpointDriver implements StateListener, ReportListener, Au
                             new CheckpointOrder(run.epoch(), run.provider(), run.root(), run.appName(), attempt);
                     if (Objects.requireNonNull(running.get(gpid.appId())).hasMarker) {
                         order.setMarked(active.mayMembersStart());
-                        if (active.hasMarkerFailed()) {
-                            order.setMarkerFailed(true);
+                        if (active.waitsForMarker(index)) {
+                            order.setWaitsForMarker(true);
                         }
                     }
                     CheckpointParents.addTo(order, leader.state(), run);

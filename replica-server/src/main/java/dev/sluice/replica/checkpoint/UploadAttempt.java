@@ -263,10 +263,10 @@ final class UploadAttempt {
     private void write() throws IOException, SourceException, StoppedException {
         if (order.isMarked()) {
             report = newReport(CheckpointPhase.WRITING, 0, 0);
-            if (order.isMarkerFailed()) {
-                set().requireSharedNow();
-            } else {
+            if (order.isWaitsForMarker()) {
                 set().requireShared();
+            } else {
+                set().requireSharedNow();
             }
         }
         if (unchanged != null && unchanged.isValidFor(order, expiryNow()) && tryToRepeat(unchanged)) {

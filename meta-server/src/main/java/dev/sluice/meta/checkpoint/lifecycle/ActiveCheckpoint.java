@@ -49,9 +49,14 @@ public final class ActiveCheckpoint {
         return !(phase instanceof RunPhase.Preparing);
     }
 
-    public boolean hasMarkerFailed() {
+    /**
+     * Whether the partition's writer waits for a late mount. Only the last attempt does, because another member may see the directory now,
+     * and a wait for each partition would add up to hours.
+     */
+    public boolean waitsForMarker(int index) {
         return phase instanceof RunPhase.Writing writing
-                && !writing.markerFailure().isEmpty();
+                && writing.markerFailure().isEmpty()
+                && writers.partition(index).isLastAttempt();
     }
 
     /** The reason to refuse an operator's request, if any. Read-only: an accepted request takes effect when its record is committed. */

@@ -63,6 +63,10 @@ public final class Writers {
             return attempt;
         }
 
+        boolean isLastAttempt() {
+            return failures >= FAILURES_MAX - 1;
+        }
+
         /** The member assigned to write the partition; null while no member is alive. */
         @Nullable
         public HostPort writer() {

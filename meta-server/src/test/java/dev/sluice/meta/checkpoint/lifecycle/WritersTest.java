@@ -5,14 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.common.Ballot;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
+import dev.sluice.meta.state.CheckpointRun;
 import dev.sluice.meta.state.Configuration;
 import dev.sluice.wire.internal.CheckpointPhase;
 import dev.sluice.wire.internal.CheckpointReport;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class WritersTest {
     private static final long EPOCH = 7;
@@ -21,7 +25,9 @@ final class WritersTest {
     private static final HostPort B = new HostPort("127.0.0.1", 2);
     private static final HostPort C = new HostPort("127.0.0.1", 3);
 
-    private final Writers writers = new Writers(EPOCH, 1, STANDSTILL_MS);
+    private final ActiveCheckpoint checkpoint = new ActiveCheckpoint(
+            CheckpointRun.begun(1, EPOCH, "local", "/backups", "/backups", "users", 0), 1, STANDSTILL_MS, 0);
+    private final Writers writers = checkpoint.writers();
     private long nowMs = 1_000_000;
 
     private static Configuration members(HostPort primary, HostPort... secondaries) {
@@ -71,6 +77,21 @@ final class WritersTest {
             before = next;
         }
         assertThat(writers.failure().orElseThrow()).contains("partition 0", "its disk is full");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void onlyTheLastAttemptWaitsForAMarkerThatWasWritten(boolean isWritten) {
+        checkpoint.on(isWritten ? new RunEvent.MarkerWritten() : new RunEvent.MarkerFailed("denied"), nowMs);
+        List<Boolean> waits = new ArrayList<>();
+
+        while (writers.failure().isEmpty()) {
+            HostPort writer = Objects.requireNonNull(choose(members(A, B, C), A, B, C));
+            waits.add(checkpoint.waitsForMarker(0));
+            writers.onReport(0, writer, report(CheckpointPhase.FAILED), nowMs);
+        }
+
+        assertThat(waits).containsExactly(false, false, false, isWritten);
     }
 
     @Test
