@@ -17,8 +17,10 @@ import dev.sluice.bulkload.work.ParallelFiles;
 import dev.sluice.bulkload.write.BuildName;
 import dev.sluice.bulkload.write.MetadataFileWriter;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -84,6 +86,11 @@ public final class UploadedSet {
 
     /** The same without waiting. */
     public void requireSharedNow() throws IOException {
+        // A request to the store would wait for an absent mount.
+        Optional<Path> local = LocalPaths.of(source.store(), location.root());
+        if (local.isPresent()) {
+            MountPoints.requireMounted(local.get());
+        }
         if (!isStarted()) {
             throw notShared(
                     "this server does not see the file " + MARKER_NAME + " that the meta leader writes there", null);

@@ -79,6 +79,16 @@ final class MountsTest {
         assertThat(local).exists();
     }
 
+    @Test
+    void aWriterThatCanBeReplacedDoesNotWaitForItsMount() throws IOException {
+        Path link = Files.createSymbolicLink(mount.resolve("link"), mount.resolve("absent"));
+        Patience patience = new Patience(1, ms -> {
+            throw new AssertionError("waited");
+        });
+
+        assertFails(Kind.TRANSIENT, new UploadedSet(LocalBlockStore.below(link), SET, patience)::requireSharedNow);
+    }
+
     private static void assertFails(Kind kind, ThrowingCallable call) {
         assertThatThrownBy(call)
                 .isInstanceOfSatisfying(
