@@ -21,7 +21,6 @@ public final class ThreadEventLoop implements EventLoop, AutoCloseable {
             thread = created;
             return created;
         });
-        executor.setRemoveOnCancelPolicy(true);
         executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
         executor.setRejectedExecutionHandler((task, ignored) -> LOG.debug("{}: closed, task dropped", name));
         executor.prestartAllCoreThreads();
@@ -35,7 +34,14 @@ public final class ThreadEventLoop implements EventLoop, AutoCloseable {
     @Override
     public Timer schedule(long delayMs, Runnable task) {
         Future<?> scheduled = executor.schedule(() -> run(task), Math.max(0, delayMs), TimeUnit.MILLISECONDS);
-        return () -> scheduled.cancel(false);
+        Runnable queued = (Runnable) scheduled;
+        return () -> {
+            // A new first timer wakes the thread. A cancelled one therefore keeps that place until it is due, without
+            // its task: otherwise every request with a timeout would wake the thread.
+            if (scheduled.cancel(false) && !queued.equals(executor.getQueue().peek())) {
+                executor.remove(queued);
+            }
+        };
     }
 
     @Override
