@@ -449,8 +449,16 @@ public final class SegmentedMutationLog implements MutationLog {
         } finally {
             writing.unlock();
         }
-        if (more) {
+        if (more && staysScheduled()) {
             schedule();
+        }
+    }
+
+    /** A task without calls would wake a thread for nothing, and count as a fast write in the disk's latency. */
+    private boolean staysScheduled() {
+        synchronized (lock) {
+            scheduled = !calls.isEmpty();
+            return scheduled;
         }
     }
 

@@ -79,6 +79,20 @@ abstract class MutationLogContract {
     }
 
     @Test
+    void eachAppendToAnIdleLogTakesOneTask() {
+        List<Runnable> tasks = new ArrayList<>();
+        try (MutationLog log = SegmentedMutationLog.open(files(), directory(), SMALL_SEGMENTS, tasks::add)) {
+            Outcome outcome = new Outcome();
+            for (int decree = 1; decree <= 3; decree++) {
+                log.append(List.of(mutation(decree, 1)), true, outcome);
+                tasks.remove(0).run();
+                assertThat(outcome.written).isEqualTo(decree);
+                assertThat(tasks).isEmpty();
+            }
+        }
+    }
+
+    @Test
     void aNewerBallotReplacesTheTail() {
         append(1, 10);
         try (MutationLog log = open()) {
