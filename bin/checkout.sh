@@ -366,6 +366,10 @@ build_hbase_peer() {
 
 run_benchmark() {
   build_hbase_peer "$@"
+  # The part hbase would otherwise rebuild the jars of the running command.
+  if [[ ${1:-} == readme && ! $* =~ \ (-h|--help) && ($* != *--parts* || $* == *hbase*) ]]; then
+    build_hbase_peer "$home/benchmarks/hbase"
+  fi
   build benchmarks
   # A peer runs on the same JDK.
   export JAVA_HOME=${java%/bin/java}

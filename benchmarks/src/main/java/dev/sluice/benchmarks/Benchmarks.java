@@ -13,6 +13,7 @@ import dev.sluice.benchmarks.load.ScrubBenchmark;
 import dev.sluice.benchmarks.load.SwitchBenchmark;
 import dev.sluice.benchmarks.load.VisibleBenchmark;
 import dev.sluice.benchmarks.meta.MetaBenchmark;
+import dev.sluice.benchmarks.readme.ReadmeBenchmark;
 import dev.sluice.benchmarks.serving.ServingBenchmark;
 import dev.sluice.benchmarks.tls.ReconnectBenchmark;
 import dev.sluice.benchmarks.tls.TlsBenchmark;
@@ -26,6 +27,7 @@ import picocli.CommandLine.Command;
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {
+            ReadmeBenchmark.class,
             DataBenchmark.class,
             ServingBenchmark.class,
             LargeBenchmark.class,

@@ -25,12 +25,19 @@ final class BaselineComparison {
     /** Small enough for the warm-up to touch all of it. Page faults of a new heap would otherwise count as work. */
     private static final String YOUNG_HEAP = "-Xmn96m";
 
+    /** The optimizing compilers of five new JVMs would occupy one of two cores for minutes, and determine every latency. */
+    private static final String QUICK_COMPILER = "-XX:TieredStopAtLevel=1";
+
     private final Workbench bench;
     private final LargeCluster ours;
     private final LargeCluster theirs;
 
     interface Measurement {
         void run(BaselineComparison sides, RealisticTable data) throws IOException, StoppedException;
+    }
+
+    private interface Starter {
+        LargeCluster start(Workbench tools, String name, String classPath) throws IOException, StoppedException;
     }
 
     private BaselineComparison(Workbench bench, LargeCluster ours, LargeCluster theirs) {
@@ -42,16 +49,56 @@ final class BaselineComparison {
     /** @param jars of the other build; null compares this build with itself */
     static void run(Workbench bench, RealisticTable data, @Nullable Path jars, Measurement measurement)
             throws IOException, StoppedException {
-        try (LargeCluster ours = LargeCluster.start(bench, "cluster", 1, 1, OneboxProcesses.OUR_CLASSES, YOUNG_HEAP);
+        run(
+                bench,
+                data,
+                jars,
+                measurement,
+                (tools, name, classPath) -> LargeCluster.start(tools, name, 1, 1, classPath, YOUNG_HEAP));
+    }
+
+    static void killedJob(Workbench bench, RealisticTable data, @Nullable Path jars)
+            throws IOException, StoppedException {
+        run(
+                bench,
+                data,
+                jars,
+                BaselineComparison::compareKilledJobs,
+                (tools, name, classPath) -> LargeCluster.startProduction(tools, name, 1, classPath, YOUNG_HEAP));
+    }
+
+    /** Without jars, measures only this build. */
+    static void production(Workbench bench, RealisticTable data, @Nullable Path jars)
+            throws IOException, StoppedException {
+        if (jars == null) {
+            try (LargeCluster cluster = startProduction(bench, "cluster", OneboxProcesses.OUR_CLASSES)) {
+                ProductionTraffic.run(bench, data, cluster);
+            }
+        } else {
+            run(
+                    bench,
+                    data,
+                    jars,
+                    (sides, table) -> ProductionTraffic.compare(bench, table, sides.ours, sides.theirs),
+                    BaselineComparison::startProduction);
+        }
+    }
+
+    private static LargeCluster startProduction(Workbench tools, String name, String classPath)
+            throws IOException, StoppedException {
+        return LargeCluster.startProduction(tools, name, 3, classPath, YOUNG_HEAP, QUICK_COMPILER);
+    }
+
+    private static void run(
+            Workbench bench, RealisticTable data, @Nullable Path jars, Measurement measurement, Starter starter)
+            throws IOException, StoppedException {
+        try (LargeCluster ours = starter.start(bench, "cluster", OneboxProcesses.OUR_CLASSES);
                 LargeCluster theirs = jars == null
-                        ? LargeCluster.start(bench, "baseline", 1, 1, OneboxProcesses.OUR_CLASSES, YOUNG_HEAP)
-                        : LargeCluster.start(
+                        ? starter.start(bench, "baseline", OneboxProcesses.OUR_CLASSES)
+                        : starter.start(
                                 withLauncherOf(jars.toAbsolutePath(), bench),
                                 "baseline",
-                                1,
-                                1,
-                                jars.toAbsolutePath() + "/*",
-                                YOUNG_HEAP)) {
+                                jars.toAbsolutePath() + "/*")) {
             measurement.run(new BaselineComparison(bench, ours, theirs), data);
         }
     }
@@ -96,11 +143,10 @@ final class BaselineComparison {
         });
     }
 
-    void killedJob(RealisticTable data) throws IOException, StoppedException {
+    private void compareKilledJobs(RealisticTable data) throws IOException, StoppedException {
         Path export = bench.export(data);
         ours.loadTable(export, Entities.APP);
         theirs.loadTable(export, Entities.APP);
-        ours.restartWithCache(theirs.shrinkCache());
         bench.progress("killing a job of %,d pipelines of %d reads", KilledJob.PIPELINES, KilledJob.READS);
         double own = new KilledJob(bench, ours, data).run();
         double other = new KilledJob(bench, theirs, data).run();

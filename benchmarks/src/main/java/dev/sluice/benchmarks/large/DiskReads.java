@@ -41,7 +41,7 @@ final class DiskReads {
         this.table = cluster.table(Entities.APP);
     }
 
-    static void run(Workbench bench, RealisticTable data) throws IOException, StoppedException {
+    static void run(Workbench bench, RealisticTable data, boolean withReplace) throws IOException, StoppedException {
         Path export = bench.export(data);
         // The same rows twice, because a load of the set that the app serves would do nothing.
         Path first = bench.directory().resolve("first");
@@ -64,7 +64,9 @@ final class DiskReads {
                 reads.countBytes(selection);
             }
             reads.compareWithFio();
-            ReplaceLatency.run(bench, cluster, data, Workbench.setIn(second));
+            if (withReplace) {
+                ReplaceLatency.run(bench, cluster, data, Workbench.setIn(second));
+            }
         }
     }
 

@@ -28,6 +28,7 @@ import picocli.CommandLine.Spec;
             "Measures a realistic table that is 32 times the block cache.",
             "",
             "disk: the stored size, the bytes per read, cold reads against fio, and the read latency around a replace.",
+            "cold: the same without the replace.",
             "kvrocks: batches through the gateway, against Kvrocks, on a fifth of the table.",
             "background: single reads during a replace, an app checkpoint and a scrub, and while Kvrocks loads."
                     + " Plots the loads in benchmarks/target/read-latency.svg.",
@@ -43,6 +44,9 @@ import picocli.CommandLine.Spec;
             "baseline: loads of six kinds of table, and uncached reads, against the tool and the servers of --baseline.",
             "compacted: the size of those tables after a full compaction, and their cached and uncached reads against --baseline.",
             "single: unpipelined reads through the gateway, against --baseline.",
+            "",
+            "These parts use the production guide's settings, such as TLS, access control and fsync:",
+            "production: latency and CPU time of 500 reads and 100 writes per second with three copies, alone or against --baseline.",
             "killed: the reads of a Redis job that is killed with 2,000 pipelines outstanding, against --baseline.",
             "",
             "Needs Linux, DuckDB, Kvrocks, fio and vmtouch, which bin/sluice installs. The exit code is 1 if a value is wrong."
@@ -93,6 +97,7 @@ public final class LargeBenchmark implements Callable<Integer> {
 
     enum Part {
         DISK,
+        COLD,
         KVROCKS,
         BACKGROUND,
         REPLICAS,
@@ -105,13 +110,24 @@ public final class LargeBenchmark implements Callable<Integer> {
         BASELINE,
         COMPACTED,
         SINGLE,
+        PRODUCTION,
         KILLED;
 
         /** Where elapsed time counts, tools have the lowest priority, because they would not share the cores of a real server. */
         int niceness() {
             return switch (this) {
-                case DISK, KVROCKS, REPLICAS, GROWTH -> 19;
-                case BACKGROUND, NIGHT, MONTH, CHECKPOINT, DUCKDB, KINDS, BASELINE, COMPACTED, SINGLE, KILLED -> 0;
+                case DISK, COLD, KVROCKS, REPLICAS, GROWTH -> 19;
+                case BACKGROUND,
+                        NIGHT,
+                        MONTH,
+                        CHECKPOINT,
+                        DUCKDB,
+                        KINDS,
+                        BASELINE,
+                        COMPACTED,
+                        SINGLE,
+                        PRODUCTION,
+                        KILLED -> 0;
             };
         }
 
@@ -128,9 +144,11 @@ public final class LargeBenchmark implements Callable<Integer> {
             throw new ParameterException(spec.commandLine(), "--size " + size + ": expected 50MiB to 512GiB");
         }
         if (baseline != null
-                && Collections.disjoint(parts, List.of(Part.BASELINE, Part.COMPACTED, Part.SINGLE, Part.KILLED))) {
+                && Collections.disjoint(
+                        parts, List.of(Part.BASELINE, Part.COMPACTED, Part.SINGLE, Part.PRODUCTION, Part.KILLED))) {
             throw new ParameterException(
-                    spec.commandLine(), "--baseline: also add baseline, compacted, single or killed to --parts");
+                    spec.commandLine(),
+                    "--baseline: also add baseline, compacted, single, production or killed to --parts");
         }
         long free = Files.createDirectories(parent).toFile().getUsableSpace();
         if (free < DISK_BYTES_PER_BYTE * size.bytes()) {
@@ -155,7 +173,7 @@ public final class LargeBenchmark implements Callable<Integer> {
                     spec.commandLine().getOut(),
                     spec.commandLine().getErr());
             switch (part) {
-                case DISK -> DiskReads.run(bench, whole);
+                case DISK, COLD -> DiskReads.run(bench, whole, part == Part.DISK);
                 case KVROCKS -> new KvrocksComparison(bench, fifth).run();
                 case BACKGROUND -> new BackgroundLatency(bench, whole).run();
                 case REPLICAS -> new ManyReplicas(bench, fifth).run();
@@ -170,7 +188,8 @@ public final class LargeBenchmark implements Callable<Integer> {
                 case BASELINE -> BaselineComparison.run(bench, whole, baseline, BaselineComparison::loads);
                 case COMPACTED -> BaselineComparison.run(bench, whole, baseline, BaselineComparison::compactions);
                 case SINGLE -> BaselineComparison.run(bench, whole, baseline, BaselineComparison::singleReads);
-                case KILLED -> BaselineComparison.run(bench, whole, baseline, BaselineComparison::killedJob);
+                case PRODUCTION -> BaselineComparison.production(bench, whole, baseline);
+                case KILLED -> BaselineComparison.killedJob(bench, whole, baseline);
                 case GROWTH -> Growth.compareSizes(bench, fifth, RealisticTable.ofBytes(2 * size.bytes()));
             }
             new LocalFileSystem().deleteTree(bench.directory());

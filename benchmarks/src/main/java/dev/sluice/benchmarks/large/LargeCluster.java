@@ -1,19 +1,24 @@
 package dev.sluice.benchmarks.large;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.benchmarks.measure.MeasuredProcess;
 import dev.sluice.benchmarks.measure.ThreadTimes;
+import dev.sluice.benchmarks.serving.Entities;
 import dev.sluice.benchmarks.serving.Launcher;
 import dev.sluice.benchmarks.serving.Store;
+import dev.sluice.benchmarks.tls.ProductionSettings;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.client.ClientOptions;
 import dev.sluice.client.CompactionOptions;
 import dev.sluice.client.SluiceClient;
 import dev.sluice.client.Table;
+import dev.sluice.common.command.ServerInfo;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.dist.Sluice;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.OneboxProcesses;
 import dev.sluice.dist.onebox.Readiness;
+import dev.sluice.meta.MetaOptions;
 import dev.sluice.wire.admin.NodeStatus;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -29,6 +34,8 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import redis.clients.jedis.Jedis;
 
 /** A meta server and replica servers, each in its own process. */
 final class LargeCluster implements AutoCloseable {
@@ -44,13 +51,21 @@ final class LargeCluster implements AutoCloseable {
     private final Workbench bench;
     private final OneboxLayout layout;
     private final int copies;
+    private final @Nullable ProductionSettings production;
     private final OneboxProcesses servers;
     private final SluiceClient client;
     private final ThreadTimes threads = new ThreadTimes();
     private final ThreadTimes replicaThreads = new ThreadTimes();
     private boolean hasGateway;
 
-    private LargeCluster(Workbench bench, OneboxLayout layout, int copies, String... jvmOptions) throws IOException {
+    private LargeCluster(
+            Workbench bench,
+            OneboxLayout layout,
+            int copies,
+            @Nullable ProductionSettings production,
+            String... jvmOptions)
+            throws IOException {
+        this.production = production;
         this.bench = bench;
         this.copies = copies;
         this.layout = layout;
@@ -58,7 +73,9 @@ final class LargeCluster implements AutoCloseable {
                 layout,
                 Stream.concat(Launcher.SERVER_OPTIONS.stream(), Stream.of(jvmOptions))
                         .toList());
-        client = SluiceClient.connect(layout.metaServers(), ClientOptions.DEFAULTS.withTimeoutMs(READ_TIMEOUT_MS));
+        ClientOptions options = ClientOptions.DEFAULTS.withTimeoutMs(READ_TIMEOUT_MS);
+        client = SluiceClient.connect(
+                layout.metaServers(), production == null ? options : options.withTls(production.adminTls()));
     }
 
     /** Starts a cluster in the given subdirectory. Its apps have that many copies. */
@@ -71,23 +88,45 @@ final class LargeCluster implements AutoCloseable {
     static LargeCluster start(
             Workbench bench, String name, int replicaServers, int copies, String classPath, String... jvmOptions)
             throws IOException, StoppedException {
-        LargeCluster cluster = new LargeCluster(
-                bench,
-                OneboxLayout.onFreePorts(bench.directory().resolve(name), 1, replicaServers),
-                copies,
-                jvmOptions);
+        OneboxLayout layout = OneboxLayout.onFreePorts(bench.directory().resolve(name), 1, replicaServers);
+        return start(new LargeCluster(bench, layout, copies, null, jvmOptions), classPath);
+    }
+
+    /** Starts one replica server per copy, with the production guide's settings and a small cache, and creates the guide's app. */
+    static LargeCluster startProduction(
+            Workbench bench, String name, int copies, String classPath, String... jvmOptions)
+            throws IOException, StoppedException {
+        Path directory = bench.directory().resolve(name);
+        ProductionSettings settings = new ProductionSettings(directory);
+        OneboxLayout layout = OneboxLayout.onFreePorts(directory, 1, copies)
+                .with(settings.serverOptions())
+                .with(settings.gatewayOptions())
+                .with(Map.of(CACHE, "8M"))
+                // A onebox would detect failures sooner, with more heartbeats.
+                .with(Map.of(
+                        "meta_server.node_lease_ms",
+                                MetaOptions.NODE_LEASE_MS.defaultValue().toString(),
+                        "meta_server.node_grace_ms",
+                                MetaOptions.NODE_GRACE_MS.defaultValue().toString(),
+                        "meta_server.node_beat_interval_ms",
+                                MetaOptions.NODE_BEAT_INTERVAL_MS.defaultValue().toString()));
+        return start(new LargeCluster(bench, layout, copies, settings, jvmOptions), classPath);
+    }
+
+    private static LargeCluster start(LargeCluster cluster, String classPath) throws IOException, StoppedException {
         try {
             cluster.servers.useClasses(classPath);
             cluster.servers.startMetaServer(0);
-            for (int i = 0; i < replicaServers; i++) {
+            for (int i = 0; i < cluster.layout.replicaServers().size(); i++) {
                 cluster.servers.startReplicaServer(i);
             }
             cluster.awaitHealthy();
-            Optional<String> problem = classPath.equals(OneboxProcesses.OUR_CLASSES)
-                    ? Readiness.awaitNewestFormat(cluster.client, READ_TIMEOUT_MS, cluster.servers::requireAllRunning)
-                    : Optional.empty();
-            if (problem.isPresent()) {
-                throw new IOException(problem.get());
+            if (classPath.equals(OneboxProcesses.OUR_CLASSES) || cluster.production != null) {
+                cluster.awaitFormat();
+            }
+            if (cluster.production != null) {
+                cluster.client.admin().createApp(Entities.APP, 8, cluster.copies, ProductionSettings.APP_ENVS, true);
+                cluster.client.admin().awaitHealthy(Entities.APP, READ_TIMEOUT_MS);
             }
             return cluster;
         } catch (IOException | RuntimeException e) {
@@ -104,13 +143,13 @@ final class LargeCluster implements AutoCloseable {
     MeasuredProcess load(Path input, String app, String... options) throws IOException, StoppedException {
         bench.progress("loading %s into app %s", input.getFileName(), app);
         return bench.sluice(
-                List.of("load", input.toString(), "--app=" + app, "--mode=replace", "--replicas=" + copies, meta()),
+                withCluster("load", input.toString(), "--app=" + app, "--mode=replace", "--replicas=" + copies),
                 options);
     }
 
     MeasuredProcess shell(String command) throws IOException, StoppedException {
         bench.progress("%s", command);
-        return bench.sluice(List.of("shell", meta(), "-c", command));
+        return bench.sluice(withCluster("shell", "-c", command));
     }
 
     /** Runs a command of the launcher in this process. The start of a JVM would disturb the servers, with which real tools share no CPU. */
@@ -118,11 +157,7 @@ final class LargeCluster implements AutoCloseable {
         bench.stop().throwIfStopped();
         StringWriter output = new StringWriter();
         PrintWriter writer = new PrintWriter(output);
-        if (Sluice.run(
-                        writer,
-                        writer,
-                        Stream.concat(Stream.of(arguments), Stream.of(meta())).toArray(String[]::new))
-                != 0) {
+        if (Sluice.run(writer, writer, withCluster(arguments).toArray(String[]::new)) != 0) {
             throw new IOException(arguments[0] + " failed: " + output);
         }
     }
@@ -210,7 +245,10 @@ final class LargeCluster implements AutoCloseable {
 
     int startGateway() throws IOException, StoppedException {
         hasGateway = true;
-        return Launcher.startGateway(servers, bench.stop());
+        return production == null
+                ? Launcher.startGateway(servers, bench.stop())
+                : Launcher.startGateway(
+                        servers, bench.stop(), port -> new Jedis("127.0.0.1", port, ProductionSettings.REDIS_CLIENT));
     }
 
     /** The data directory of the first replica server. */
@@ -299,8 +337,14 @@ final class LargeCluster implements AutoCloseable {
                 / 1e3;
     }
 
-    private String meta() {
-        return "--meta=" + layout.metaServers().get(0);
+    /** Adds the arguments with which a command reaches this cluster. */
+    private List<String> withCluster(String... arguments) {
+        List<String> all = new ArrayList<>(List.of(arguments));
+        all.add("--meta=" + layout.metaServers().get(0));
+        if (production != null) {
+            all.addAll(production.adminArguments());
+        }
+        return all;
     }
 
     private void stopServer(int index) throws IOException, StoppedException {
@@ -311,6 +355,24 @@ final class LargeCluster implements AutoCloseable {
             throw new StoppedException();
         } catch (TimeoutException e) {
             throw new IOException("the replica server did not stop", e);
+        }
+    }
+
+    /** Waits until the cluster writes its newest format version. That of an earlier release is a lower number. */
+    private void awaitFormat() throws IOException, StoppedException {
+        String info = client.admin().remoteCommand(layout.metaServers().get(0), ServerInfo.COMMAND, List.of());
+        String newest =
+                new ObjectMapper().readTree(info).path(ServerInfo.NEWEST_FORMAT).asText();
+        for (long waitedMs = 0; ; waitedMs += 100) {
+            Optional<String> problem = Readiness.awaitNewestFormat(client, 0, servers::requireAllRunning)
+                    .filter(state -> !state.equals(newest));
+            if (problem.isEmpty()) {
+                return;
+            }
+            if (waitedMs > READ_TIMEOUT_MS) {
+                throw new IOException(problem.get());
+            }
+            bench.stop().sleep(100);
         }
     }
 

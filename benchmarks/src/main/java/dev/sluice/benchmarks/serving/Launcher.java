@@ -8,6 +8,8 @@ import dev.sluice.dist.onebox.OneboxProcesses;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.IntFunction;
+import redis.clients.jedis.Jedis;
 
 /** Starts Sluice's processes as a user would. */
 public final class Launcher {
@@ -44,9 +46,15 @@ public final class Launcher {
 
     /** Starts a Redis gateway beside the servers. Returns its port once it answers. */
     public static int startGateway(OneboxProcesses servers, StopSignal stop) throws IOException, StoppedException {
+        return startGateway(servers, stop, RedisClient::connect);
+    }
+
+    /** Starts a gateway whose port needs a special connection, such as one with TLS. */
+    public static int startGateway(OneboxProcesses servers, StopSignal stop, IntFunction<Jedis> connector)
+            throws IOException, StoppedException {
         int port = FreePorts.find(1).get(0).port();
         servers.startRedisGateway(port);
-        for (long waitedMs = 0; !RedisServer.answers(port); waitedMs += RedisServer.POLL_MS) {
+        for (long waitedMs = 0; !RedisServer.answers(port, connector); waitedMs += RedisServer.POLL_MS) {
             servers.requireAllRunning();
             if (waitedMs > TIMEOUT_MS) {
                 throw new IOException("the Redis gateway did not start within " + TIMEOUT_MS + " ms");

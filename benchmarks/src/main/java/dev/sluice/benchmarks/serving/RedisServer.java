@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.exceptions.JedisConnectionException;
@@ -58,7 +59,7 @@ abstract class RedisServer implements Store {
                     throw new IOException(command.get(0) + " did not start: " + Files.readString(log));
                 }
                 stop.sleep(POLL_MS);
-                answers = answers(port);
+                answers = answers(port, RedisClient::connect);
             }
         } finally {
             if (!answers) {
@@ -113,8 +114,8 @@ abstract class RedisServer implements Store {
         }
     }
 
-    static boolean answers(int port) {
-        try (Jedis jedis = RedisClient.connect(port)) {
+    static boolean answers(int port, IntFunction<Jedis> connector) {
+        try (Jedis jedis = connector.apply(port)) {
             return jedis.ping().equals("PONG");
         } catch (JedisConnectionException e) {
             return false;

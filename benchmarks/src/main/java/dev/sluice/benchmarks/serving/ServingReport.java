@@ -38,6 +38,17 @@ record ServingReport(Entities data, Map<Subject, Figures> figures) {
                             found.count())));
         }
         Output.line(out, "%n%s%n%s", loads, reads);
+        Figures own = figures.get(Subject.SLUICE);
+        figures.forEach((subject, other) -> {
+            if (own != null && subject != Subject.SLUICE) {
+                Output.line(
+                        out,
+                        "%s, load with its build: time ÷ %s is %.2f",
+                        data.layout(),
+                        subject.title(),
+                        own.loadSeconds() / other.loadSeconds());
+            }
+        });
         printRatio(out, Scenario.BESIDE_BATCHES, 99, "alone", find(Subject.SLUICE, Scenario.ALONE));
         for (Scenario scenario : List.of(Scenario.ONE, Scenario.HUNDRED, Scenario.THOUSAND, Scenario.SMALL_CACHE)) {
             printRatio(out, scenario, 50, Subject.BASELINE.title(), find(Subject.BASELINE, scenario));

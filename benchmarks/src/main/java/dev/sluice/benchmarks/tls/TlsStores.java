@@ -6,15 +6,12 @@ import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.client.ClientOptions;
 import dev.sluice.client.SluiceClient;
 import dev.sluice.common.HostPort;
-import dev.sluice.common.security.AppAccess;
-import dev.sluice.common.security.TlsSettings;
 import dev.sluice.dist.onebox.FreePorts;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.OneboxProcesses;
 import dev.sluice.dist.onebox.Readiness;
 import io.netty.handler.ssl.SslProvider;
 import io.netty.pkitesting.CertificateBuilder;
-import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,13 +19,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.Jedis;
-import redis.clients.jedis.JedisClientConfig;
-import redis.clients.jedis.SslOptions;
-import redis.clients.jedis.SslVerifyMode;
 import redis.clients.jedis.exceptions.JedisConnectionException;
 
 /** Starts a cluster and its gateways with the production guide's settings, and Kvrocks with the same certificate and password. */
@@ -45,8 +37,7 @@ final class TlsStores implements AutoCloseable {
 
     private final Path directory;
     private final StopSignal stop;
-    private final X509Bundle authority;
-    private final Path trusted;
+    private final ProductionSettings settings;
     private final OneboxLayout layout;
     private final OneboxProcesses servers;
 
@@ -69,18 +60,8 @@ final class TlsStores implements AutoCloseable {
     TlsStores(Path directory, StopSignal stop) throws Exception {
         this.directory = directory;
         this.stop = stop;
-        authority =
-                p256().subject("CN=sluice-ca").setIsCertificateAuthority(true).buildSelfSigned();
-        trusted = Files.writeString(directory.resolve("authority.pem"), authority.getCertificatePEM());
-        layout = OneboxLayout.onFreePorts(directory.resolve("cluster"), 1, 1)
-                .with(Map.of(
-                        "security.tls", "required",
-                        "security.tls_certificate", issue("server", p256()).toString(),
-                        "security.tls_trusted", trusted.toString(),
-                        "security.enable_acl", "true",
-                        "security.mandatory_auth", "true",
-                        "security.require_access_lists", "true",
-                        "security.super_users", "admin"));
+        settings = new ProductionSettings(directory);
+        layout = OneboxLayout.onFreePorts(directory.resolve("cluster"), 1, 1).with(settings.serverOptions());
         servers = OneboxProcesses.start(layout, Launcher.SERVER_OPTIONS);
     }
 
@@ -89,39 +70,22 @@ final class TlsStores implements AutoCloseable {
     }
 
     void createApp() throws Exception {
-        Path admin = issue("admin", p256());
-        ClientOptions options =
-                ClientOptions.DEFAULTS.withTls(TlsSettings.trusting(trusted).as(admin, admin));
+        ClientOptions options = ClientOptions.DEFAULTS.withTls(settings.adminTls());
         try (SluiceClient client = SluiceClient.connect(layout.metaServers(), options)) {
             Readiness.await(client, 1, TIMEOUT_MS, servers::requireAllRunning);
             Optional<String> problem = Readiness.awaitNewestFormat(client, TIMEOUT_MS, servers::requireAllRunning);
             if (problem.isPresent()) {
                 throw new IOException(problem.get());
             }
-            client.admin().createApp(APP, 8, 1, Map.of(AppAccess.WRITERS, "gateway"), true);
+            client.admin().createApp(APP, 8, 1, ProductionSettings.APP_ENVS, true);
             client.admin().awaitHealthy(APP, TIMEOUT_MS);
         }
     }
 
     Endpoint startGateway(SslProvider provider, CertificateBuilder key) throws Exception {
-        Path passwords = Files.writeString(directory.resolve("passwords"), PASSWORD);
-        Path forClients = issue("redis", key);
-        Path forCluster = issue("gateway", p256());
-        Path state = directory.resolve("gateway");
         List<String> options = new ArrayList<>(Launcher.SERVER_OPTIONS);
         options.add("-Dio.netty.handler.ssl.noOpenSsl=" + (provider == SslProvider.JDK));
-        OneboxProcesses gateway = OneboxProcesses.idle(
-                layout.with(Map.of(
-                        "redis_gateway.allow_writes", "true",
-                        "redis_gateway.hedge_delay_ms", "200",
-                        // The first write includes the handshakes of a new JVM.
-                        "redis_gateway.write_timeout_ms", "60s",
-                        "redis_gateway.state_dir", state.toString(),
-                        "redis_gateway.password_file", passwords.toString(),
-                        "redis_gateway.tls_certificate", forClients.toString(),
-                        "redis_gateway.cluster_tls_trusted", trusted.toString(),
-                        "redis_gateway.cluster_tls_certificate", forCluster.toString())),
-                options);
+        OneboxProcesses gateway = OneboxProcesses.idle(layout.with(settings.gatewayOptions(key)), options);
         int port = FreePorts.find(1).get(0).port();
         gateway.startRedisGateway(port);
         ProcessHandle process = ProcessHandle.of(gateway.redisGatewayPid()).orElseThrow();
@@ -130,7 +94,7 @@ final class TlsStores implements AutoCloseable {
 
     Endpoint startKvrocks() throws Exception {
         List<HostPort> ports = FreePorts.find(2);
-        Path certificate = issue("redis", p256());
+        Path certificate = settings.issue("redis", p256());
         Path log = directory.resolve("kvrocks.log");
         Path config = Files.write(
                 directory.resolve("kvrocks.conf"),
@@ -174,16 +138,9 @@ final class TlsStores implements AutoCloseable {
     }
 
     private Jedis connect(int port, ProcessHandle process, Path log) throws IOException, StoppedException {
-        JedisClientConfig config = DefaultJedisClientConfig.builder()
-                .sslOptions(SslOptions.builder()
-                        .sslVerifyMode(SslVerifyMode.INSECURE)
-                        .build())
-                .password(PASSWORD)
-                .timeoutMillis(TIMEOUT_MS)
-                .build();
         for (long waitedMs = 0; ; waitedMs += POLL_MS) {
             try {
-                return new Jedis(HOST, port, config);
+                return new Jedis(HOST, port, ProductionSettings.REDIS_CLIENT);
             } catch (JedisConnectionException e) {
                 if (!process.isAlive() || waitedMs > TIMEOUT_MS) {
                     throw new IOException("the server did not start: " + Files.readString(log), e);
@@ -191,11 +148,5 @@ final class TlsStores implements AutoCloseable {
                 stop.sleep(POLL_MS);
             }
         }
-    }
-
-    /** Returns a file with the certificate and its key. */
-    private Path issue(String user, CertificateBuilder key) throws Exception {
-        X509Bundle made = key.subject("CN=" + user).addSanIpAddress(HOST).buildIssuedBy(authority);
-        return Files.writeString(directory.resolve(user + ".pem"), made.getCertificatePEM() + made.getPrivateKeyPEM());
     }
 }

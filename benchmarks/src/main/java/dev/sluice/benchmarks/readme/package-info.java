@@ -1,0 +1,5 @@
+/** Runs the benchmarks behind the README's figures. */
+@NullMarked
+package dev.sluice.benchmarks.readme;
+
+import org.jspecify.annotations.NullMarked;
