@@ -1,6 +1,9 @@
 package dev.sluice.benchmarks.load;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.util.stream.Collectors.flatMapping;
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toList;
 
 import dev.sluice.benchmarks.measure.CpuTime;
 import dev.sluice.benchmarks.measure.MeasuredProcess;
@@ -80,6 +83,18 @@ final class EndToEndLoadRun {
         }
     }
 
+    /** Runs only the steps that a round times. */
+    void warmUp(TsvInput input) throws IOException, StoppedException {
+        Path root = Files.createDirectories(directory.resolve("sets"));
+        try (Cluster cluster = Cluster.start(directory.resolve("cluster"), Map.of())) {
+            cluster.createApp(APP, partitions);
+            runLoadCommand(input, root, cluster);
+            requireRows(input.sample(FIRST_READS), cluster.table(APP));
+        } finally {
+            new LocalFileSystem().deleteTree(root);
+        }
+    }
+
     /** Limits each server, which downloads the whole set, to the rate at which the set was built. */
     Overlap overlap(TsvInput input) throws IOException, StoppedException {
         Path root = Files.createDirectories(directory.resolve("sets"));
@@ -147,6 +162,7 @@ final class EndToEndLoadRun {
 
     private Cost copy(TsvInput input, List<Path> files) throws IOException, StoppedException {
         try (WarmMemory memory = memory(Cluster.REPLICAS * input.bytes())) {
+            files.forEach(WarmMemory::cache);
             memory.start();
             long cpu = CpuTime.nanos();
             long nanos = new FileCopyBaseline(files, Cluster.REPLICAS, stop).run(directory.resolve("copies"));
@@ -156,20 +172,13 @@ final class EndToEndLoadRun {
 
     /** The CPU time of the load is that of the command plus that of the servers. */
     private Map<String, Cost> load(TsvInput input, Path root, Cluster cluster) throws IOException, StoppedException {
-        List<String> command = List.of(
-                launcher.toString(),
-                "load",
-                input.file().toString(),
-                "--no-header",
-                "--root=" + root,
-                "--app=" + APP,
-                "--meta=" + cluster.metaServer());
         List<TsvInput.Row> first = input.sample(FIRST_READS);
         Map<String, Cost> phases = new LinkedHashMap<>();
-        try (WarmMemory memory = memory((2 + Cluster.REPLICAS) * input.bytes() + MEMORY_OF_BUILD_BYTES)) {
+        try (WarmMemory memory = memory((1 + Cluster.REPLICAS) * input.bytes() + MEMORY_OF_BUILD_BYTES)) {
+            WarmMemory.cache(input.file());
             memory.start();
             long cpu = CpuTime.nanos();
-            MeasuredProcess process = MeasuredProcess.run(command, directory, directory.resolve("load.log"), stop);
+            MeasuredProcess process = runLoadCommand(input, root, cluster);
             long loaded = System.nanoTime();
             long cpuLoaded = CpuTime.nanos();
             phases.put(
@@ -181,8 +190,29 @@ final class EndToEndLoadRun {
         return phases;
     }
 
+    private MeasuredProcess runLoadCommand(TsvInput input, Path root, Cluster cluster)
+            throws IOException, StoppedException {
+        List<String> command = List.of(
+                launcher.toString(),
+                "load",
+                input.file().toString(),
+                "--no-header",
+                "--root=" + root,
+                "--app=" + APP,
+                "--meta=" + cluster.metaServer());
+        return MeasuredProcess.run(command, directory, directory.resolve("load.log"), stop);
+    }
+
     private void requireAllRows(TsvInput input, Cluster cluster, int appId) throws IOException {
-        ReplicaDigests digests = ReplicaDigests.of(cluster.admin(), cluster.replicaServers(), appId, partitions);
+        // The scans take longer than the load, so the servers run them concurrently.
+        List<CompletableFuture<ReplicaDigests>> scans = cluster.replicaServers().stream()
+                .map(server -> CompletableFuture.supplyAsync(
+                        () -> ReplicaDigests.of(cluster.admin(), List.of(server), appId, partitions)))
+                .toList();
+        ReplicaDigests digests = new ReplicaDigests(scans.stream()
+                .flatMap(scan -> scan.join().byPartition().entrySet().stream())
+                .collect(groupingBy(
+                        Map.Entry::getKey, flatMapping(partition -> partition.getValue().stream(), toList()))));
         List<String> faults = digests.faults(Cluster.REPLICAS);
         if (!faults.isEmpty() || digests.rows() != input.rows()) {
             throw new IllegalStateException(

@@ -17,11 +17,10 @@ import java.util.Map;
 /**
  * Measures another store on the same rows through an external script. {@code run.sh tsv FILE BYTES} generates the rows. {@code run.sh
  * --mib=N --tsv=FILE --out=FILE --sync-on-close=true|false} loads them and writes JSON whose {@code phases} have {@code phase}, {@code wall_s} and {@code cpu_s}. The
- * phases are {@code build}, {@code load}, and fsynced copies with names that start with {@code limit}.
+ * phases are {@code build} and {@code load}.
  */
 record ExternalStoreRunner(Path directory, Path scratch, StopSignal stop) {
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final String COPIES = "limit";
 
     /** Whether the store fsyncs the files that it has built. Sluice's replicas always fsync their copies. */
     enum Mode {
@@ -39,41 +38,34 @@ record ExternalStoreRunner(Path directory, Path scratch, StopSignal stop) {
         return TsvInput.of(file);
     }
 
-    EndToEndLoadRun.Round measure(TsvInput input, Mode mode) throws IOException, StoppedException {
+    Map<String, Cost> measure(TsvInput input, Mode mode) throws IOException, StoppedException {
         Path report = scratch.resolve("peer.json");
         run(List.of(
                 "--mib=" + Math.max(1, input.bytes() >> 20),
                 "--tsv=" + input.file(),
                 "--out=" + report,
                 "--sync-on-close=" + (mode == Mode.SYNCED)));
-        return round(Files.readString(report));
+        return phases(Files.readString(report));
     }
 
-    /** Parses the report. The peer's load phase includes its first reads, and the fastest copy method is used. */
-    static EndToEndLoadRun.Round round(String report) throws IOException {
+    /** Parses the report. The peer's load phase includes its first reads. */
+    static Map<String, Cost> phases(String report) throws IOException {
         JsonNode phases = JSON.readTree(report).path("phases");
-        Cost copies = fastest(phases, COPIES);
         Map<String, Cost> steps = new LinkedHashMap<>();
         for (String name : List.of("build", "load")) {
-            steps.put(name, fastest(phases, name));
+            steps.put(name, costOf(phases, name));
         }
-        return new EndToEndLoadRun.Round(copies, steps);
+        return steps;
     }
 
-    private static Cost fastest(JsonNode phases, String name) throws IOException {
-        Cost fastest = null;
+    private static Cost costOf(JsonNode phases, String name) throws IOException {
         for (JsonNode phase : phases) {
-            Cost cost = new Cost(
-                    phase.path("wall_s").asDouble(), phase.path("cpu_s").asDouble());
-            if (phase.path("phase").asText().startsWith(name)
-                    && (fastest == null || cost.seconds() < fastest.seconds())) {
-                fastest = cost;
+            if (phase.path("phase").asText().startsWith(name)) {
+                return new Cost(
+                        phase.path("wall_s").asDouble(), phase.path("cpu_s").asDouble());
             }
         }
-        if (fastest == null) {
-            throw new IOException("the report of the --peer store has no phase " + name);
-        }
-        return fastest;
+        throw new IOException("the report of the --peer store has no phase " + name);
     }
 
     private void run(List<String> arguments) throws IOException, StoppedException {

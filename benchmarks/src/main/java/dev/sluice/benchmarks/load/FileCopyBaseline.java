@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
  * A lower bound for load time: copies the files once per replica, concurrently, with an fsync per file. Data goes through a buffer so that
  * the file system cannot use reflinks.
  */
-public final class FileCopyBaseline {
+final class FileCopyBaseline {
     private static final int BUFFER_BYTES = 1 << 20;
     private static final long END_SECONDS_MAX = 30;
 
@@ -30,7 +30,7 @@ public final class FileCopyBaseline {
     private final int copies;
     private final StopSignal stop;
 
-    public FileCopyBaseline(List<Path> files, int copies, StopSignal stop) {
+    FileCopyBaseline(List<Path> files, int copies, StopSignal stop) {
         this.files = files;
         this.copies = copies;
         this.stop = stop;
@@ -39,7 +39,7 @@ public final class FileCopyBaseline {
     /**
      * Copies into the directory, which must not exist and is deleted afterwards. Returns the elapsed nanoseconds.
      */
-    public long run(Path directory) throws IOException, StoppedException {
+    long run(Path directory) throws IOException, StoppedException {
         ExecutorService threads = Executors.newFixedThreadPool(copies);
         try {
             List<Future<Void>> running = new ArrayList<>();

@@ -127,7 +127,7 @@ public final class VisibleBenchmark implements Callable<Integer> {
                 TsvInput.write(directory.resolve("small.tsv"), Math.min(WARM_UP_BYTES_MAX, size.bytes()), stop);
         for (int round = 1; round <= warmUpRounds; round++) {
             printProgress("warm-up round " + round + " of " + warmUpRounds + " (not timed)");
-            run.run(small);
+            run.warmUp(small);
         }
         Path file = directory.resolve("rows.tsv");
         TsvInput input = peer == null ? TsvInput.write(file, size.bytes(), stop) : peer.write(file, size.bytes());
@@ -138,11 +138,13 @@ public final class VisibleBenchmark implements Callable<Integer> {
         Map<ExternalStoreRunner.Mode, List<Round>> others = new EnumMap<>(ExternalStoreRunner.Mode.class);
         for (int round = 1; round <= rounds; round++) {
             printProgress("round " + round + " of " + rounds);
-            own.add(run.run(input));
+            Round ours = run.run(input);
+            own.add(ours);
             if (peer != null) {
                 for (ExternalStoreRunner.Mode mode : peerModes) {
                     printProgress("round " + round + " of " + rounds + ": the peer, " + mode);
-                    others.computeIfAbsent(mode, key -> new ArrayList<>()).add(peer.measure(input, mode));
+                    others.computeIfAbsent(mode, key -> new ArrayList<>())
+                            .add(new Round(ours.copies(), peer.measure(input, mode)));
                 }
             }
         }

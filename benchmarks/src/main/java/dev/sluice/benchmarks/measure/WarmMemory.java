@@ -2,13 +2,13 @@ package dev.sluice.benchmarks.measure;
 
 import java.io.FileInputStream;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;
@@ -23,7 +23,7 @@ import java.util.concurrent.locks.LockSupport;
  */
 public final class WarmMemory implements AutoCloseable {
     private static final int FILE_BYTES = 32 << 20;
-    private static final int BUFFER_BYTES = 1 << 20;
+    private static final int BUFFER_BYTES = 128 << 10;
     private static final long AHEAD_BYTES = 1L << 30;
     private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
     private static final Path MEMORY = Path.of("/proc/meminfo");
@@ -45,17 +45,26 @@ public final class WarmMemory implements AutoCloseable {
      */
     public WarmMemory(Path directory, long bytes) throws IOException {
         this.directory = Files.createDirectories(directory);
-        ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
         for (long filled = 0; Files.exists(MEMORY) && filled < bytes; filled += FILE_BYTES) {
             Path file = directory.resolve("memory-" + files.size());
             files.add(file);
-            try (FileChannel out = FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-                for (int written = 0; written < FILE_BYTES; written += BUFFER_BYTES) {
-                    out.write(buffer.clear());
-                }
-                // Dirty pages cannot be reused immediately.
-                out.force(false);
+            // A sparse file fills the page cache without using the disk.
+            try (RandomAccessFile sparse = new RandomAccessFile(file.toFile(), "rw")) {
+                sparse.setLength(FILE_BYTES);
             }
+        }
+        files.parallelStream().forEach(WarmMemory::cache);
+    }
+
+    /** Reads a file into the page cache. Some machines evict a file that has been idle for half a minute. */
+    public static void cache(Path file) {
+        ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
+        try (FileChannel in = FileChannel.open(file)) {
+            while (in.read(buffer) >= 0) {
+                buffer.clear();
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

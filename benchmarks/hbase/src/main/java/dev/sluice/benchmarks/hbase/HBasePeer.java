@@ -1,15 +1,12 @@
 package dev.sluice.benchmarks.hbase;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.sluice.benchmarks.load.FileCopyBaseline;
 import dev.sluice.benchmarks.load.TsvInput;
 import dev.sluice.benchmarks.measure.CpuTime;
 import dev.sluice.benchmarks.measure.WarmMemory;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,7 +52,6 @@ public final class HBasePeer implements Callable<Integer> {
 
     @Command(name = "tsv", description = "Writes the input.")
     void writeInput(Path file, long bytes) throws IOException, StoppedException {
-        MappedRows.requireMappable(bytes);
         if (Runtime.version().feature() >= 23) {
             throw new IOException(
                     "HBase 2.6 does not run on Java " + Runtime.version().feature() + ": set JAVA_HOME to a JDK 17");
@@ -77,38 +73,17 @@ public final class HBasePeer implements Callable<Integer> {
         long replicatedBytes = HBaseCluster.SERVERS * load.rows().bytes();
         List<Map<String, Object>> phases = new ArrayList<>();
         load.createTable();
-        phases.add(phase("build", replicatedBytes, timed(load::build)));
-        FileCopyBaseline copies = new FileCopyBaseline(download(load), HBaseCluster.SERVERS, new StopSignal());
-        phases.add(phase("limit", replicatedBytes, () -> copies.run(directory.resolve("copies"))));
-        phases.add(phase("load", 0, timed(load::load)));
+        phases.add(phase("build", load.rows(), replicatedBytes, load::build));
+        for (FileStatus built : load.builtFiles()) {
+            load.cluster().awaitReplicas(built);
+        }
+        phases.add(phase("load", load.rows(), 0, load::load));
         load.verify();
         return phases;
     }
 
-    /** Copies the built files to the local disk, once they are fully replicated. */
-    private List<Path> download(HBaseLoad load) throws Exception {
-        List<Path> files = new ArrayList<>();
-        for (FileStatus built : load.builtFiles()) {
-            load.cluster().awaitReplicas(built);
-            Path file = directory.resolve(built.getPath().getName());
-            try (InputStream in = load.cluster().files().open(built.getPath())) {
-                Files.copy(in, file);
-            }
-            files.add(file);
-        }
-        return files;
-    }
-
-    private static Callable<Long> timed(Step step) {
-        return () -> {
-            long start = System.nanoTime();
-            step.run();
-            return System.nanoTime() - start;
-        };
-    }
-
-    /** Runs work that returns its duration in nanoseconds. Earlier writes are flushed first, so that they do not count. */
-    private Map<String, Object> phase(String name, long writtenBytes, Callable<Long> work) throws Exception {
+    /** Measures a step. Earlier writes are flushed first, so that they do not count. */
+    private Map<String, Object> phase(String name, MappedRows rows, long writtenBytes, Step step) throws Exception {
         try (WarmMemory memory = new WarmMemory(directory.resolve("memory"), writtenBytes)) {
             int status = new ProcessBuilder("sync", "-f", directory.toString())
                     .inheritIO()
@@ -117,9 +92,12 @@ public final class HBasePeer implements Callable<Integer> {
             if (status != 0) {
                 throw new IOException("sync -f " + directory + " exited with code " + status);
             }
+            rows.cache();
             memory.start();
             long cpu = CpuTime.nanos();
-            long nanos = work.call();
+            long start = System.nanoTime();
+            step.run();
+            long nanos = System.nanoTime() - start;
             return Map.of(
                     "phase", name, "wall_s", nanos / 1e9, "cpu_s", (CpuTime.nanos() - cpu - memory.cpuNanos()) / 1e9);
         }

@@ -6,32 +6,46 @@ import dev.sluice.benchmarks.load.TsvInput;
 import java.io.IOException;
 import java.nio.MappedByteBuffer;
 import java.nio.channels.FileChannel;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.List;
 
 /**
  * Thread-safe random access to the first rows of a {@link TsvInput}. Its hash keys are 16 hex digits, and its sort keys are the row
  * numbers in 8 hex digits. HBase's row key is their concatenation.
  */
-record MappedRows(MappedByteBuffer file, int count, int lineBytes) {
+record MappedRows(List<MappedByteBuffer> segments, int count, int lineBytes) {
+    /** One mapping holds less than 2 GiB. */
+    private static final int ROWS_PER_SEGMENT = 1 << 20;
+
     private static final int HASH_KEY_BYTES = 16;
     private static final int SORT_KEY_BYTES = 8;
     private static final int VALUE_OFFSET = HASH_KEY_BYTES + SORT_KEY_BYTES + 2;
 
     static MappedRows of(TsvInput input) throws IOException {
-        requireMappable(input.bytes());
+        long segmentBytes = (long) ROWS_PER_SEGMENT * input.lineBytes();
+        List<MappedByteBuffer> segments = new ArrayList<>();
         try (FileChannel channel = FileChannel.open(input.file())) {
-            return new MappedRows(
-                    channel.map(FileChannel.MapMode.READ_ONLY, 0, input.bytes()).load(),
-                    (int) input.rows(),
-                    input.lineBytes());
+            for (long from = 0; from < input.bytes(); from += segmentBytes) {
+                long length = Math.min(segmentBytes, input.bytes() - from);
+                segments.add(channel.map(FileChannel.MapMode.READ_ONLY, from, length));
+            }
         }
+        return new MappedRows(segments, Math.toIntExact(input.rows()), input.lineBytes());
     }
 
-    static void requireMappable(long bytes) throws IOException {
-        if (bytes > Integer.MAX_VALUE) {
-            throw new IOException("the input has " + bytes + " bytes, but the HBase peer needs a --size below 2GiB");
-        }
+    /** Reads the whole input into memory. */
+    void cache() {
+        segments.forEach(MappedByteBuffer::load);
+    }
+
+    private MappedByteBuffer segmentOf(int row) {
+        return segments.get(row / ROWS_PER_SEGMENT);
+    }
+
+    private int offsetOf(int row) {
+        return (row % ROWS_PER_SEGMENT) * lineBytes;
     }
 
     static int numberOf(byte[] rowKey) {
@@ -39,7 +53,7 @@ record MappedRows(MappedByteBuffer file, int count, int lineBytes) {
     }
 
     MappedRows limit(int bytes) {
-        return new MappedRows(file, Math.min(count, bytes / lineBytes), lineBytes);
+        return new MappedRows(segments, Math.min(count, bytes / lineBytes), lineBytes);
     }
 
     long bytes() {
@@ -50,15 +64,15 @@ record MappedRows(MappedByteBuffer file, int count, int lineBytes) {
     long keyPrefix(int row) {
         long prefix = 0;
         for (int digit = 0; digit < HASH_KEY_BYTES / 2; digit++) {
-            prefix = (prefix << 4) | HexFormat.fromHexDigit(file.get(row * lineBytes + digit));
+            prefix = (prefix << 4) | HexFormat.fromHexDigit(segmentOf(row).get(offsetOf(row) + digit));
         }
         return prefix;
     }
 
     byte[] key(int row) {
         byte[] key = new byte[HASH_KEY_BYTES + SORT_KEY_BYTES];
-        file.get(row * lineBytes, key, 0, HASH_KEY_BYTES);
-        file.get(row * lineBytes + HASH_KEY_BYTES + 1, key, HASH_KEY_BYTES, SORT_KEY_BYTES);
+        segmentOf(row).get(offsetOf(row), key, 0, HASH_KEY_BYTES);
+        segmentOf(row).get(offsetOf(row) + HASH_KEY_BYTES + 1, key, HASH_KEY_BYTES, SORT_KEY_BYTES);
         return key;
     }
 
@@ -68,7 +82,7 @@ record MappedRows(MappedByteBuffer file, int count, int lineBytes) {
 
     /** Fills the buffer, and returns it. */
     byte[] value(int row, byte[] buffer) {
-        file.get(row * lineBytes + VALUE_OFFSET, buffer);
+        segmentOf(row).get(offsetOf(row) + VALUE_OFFSET, buffer);
         return buffer;
     }
 
