@@ -25,9 +25,6 @@ final class BaselineComparison {
     /** Small enough for the warm-up to touch all of it. Page faults of a new heap would otherwise count as work. */
     private static final String YOUNG_HEAP = "-Xmn96m";
 
-    /** The optimizing compilers of five new JVMs would occupy one of two cores for minutes, and determine every latency. */
-    private static final String QUICK_COMPILER = "-XX:TieredStopAtLevel=1";
-
     private final Workbench bench;
     private final LargeCluster ours;
     private final LargeCluster theirs;
@@ -86,7 +83,7 @@ final class BaselineComparison {
 
     private static LargeCluster startProduction(Workbench tools, String name, String classPath)
             throws IOException, StoppedException {
-        return LargeCluster.startProduction(tools, name, 3, classPath, YOUNG_HEAP, QUICK_COMPILER);
+        return LargeCluster.startProduction(tools, name, 3, classPath, YOUNG_HEAP);
     }
 
     private static void run(

@@ -289,13 +289,27 @@ final class LargeCluster implements AutoCloseable {
 
     /** The CPU time of the replica servers and the gateway, without their JIT compilers, which rest in a long-running server. */
     double servingCpuSeconds() {
+        List<Long> all = servingPids();
+        all.forEach(threads::sample);
+        return all.stream().mapToDouble(LargeCluster::cpuSeconds).sum()
+                - threads.seconds("C Compiler").getSum();
+    }
+
+    /** Leaves only idle cores to the JIT compilers, which work for minutes in new servers that share a small machine. */
+    void deprioritizeCompilers() throws IOException, StoppedException {
+        servingPids().forEach(threads::sample);
+        bench.run(Stream.concat(
+                        Stream.of("renice", "-n", "19", "-p"),
+                        threads.ids("C Compiler").filter(id -> Files.exists(Path.of("/proc", id))))
+                .toList());
+    }
+
+    private List<Long> servingPids() {
         List<Long> all = new ArrayList<>(pids());
         if (hasGateway) {
             all.add(servers.redisGatewayPid());
         }
-        all.forEach(threads::sample);
-        return all.stream().mapToDouble(LargeCluster::cpuSeconds).sum()
-                - threads.seconds("C Compiler").getSum();
+        return all;
     }
 
     /** The gateway's open files, which include its connections. */

@@ -18,7 +18,6 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
@@ -33,7 +32,7 @@ final class ProductionTraffic implements AutoCloseable {
     /** Of each connection, which makes 500 reads and 100 writes per second. */
     private static final int PER_SECOND = 25;
 
-    private static final int WARM_UP_SECONDS = 15;
+    private static final int WARM_UP_SECONDS = 90;
     private static final int TURNS = 5;
     private static final int TURN_SECONDS = 3;
     private static final byte[] PREFIX = (Entities.APP + ":").getBytes(US_ASCII);
@@ -44,9 +43,9 @@ final class ProductionTraffic implements AutoCloseable {
     private final List<Connection> connections;
     private final Samples reads = new Samples();
     private final Samples writes = new Samples();
-    private final long startNanos = System.nanoTime();
     private final List<Double> cores = new ArrayList<>();
     private final List<Double> coresWithoutWrites = new ArrayList<>();
+    private long startNanos;
 
     private ProductionTraffic(Workbench bench, LargeCluster cluster, RealisticTable data, Path export)
             throws IOException, StoppedException {
@@ -83,7 +82,7 @@ final class ProductionTraffic implements AutoCloseable {
         }
     }
 
-    private static void measure(List<ProductionTraffic> sides) throws StoppedException {
+    private static void measure(List<ProductionTraffic> sides) throws IOException, StoppedException {
         for (ProductionTraffic side : sides) {
             side.warmUp();
         }
@@ -96,18 +95,15 @@ final class ProductionTraffic implements AutoCloseable {
         }
     }
 
-    private void warmUp() throws StoppedException {
-        bench.progress("warming up");
+    private void warmUp() throws IOException, StoppedException {
+        bench.progress("warming up for %d s", WARM_UP_SECONDS);
+        // Short turns, so that a backlog of the new JVMs does not accumulate.
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(WARM_UP_SECONDS);
-        LongAdder count = new LongAdder();
-        inParallel(WRITERS, index -> {
-            while (System.nanoTime() - end < 0 && !bench.stop().isStopped()) {
-                write(connections.get(index));
-                read(connections.get(index));
-                count.increment();
-            }
-        });
-        bench.progress("warmed up with %,d writes and as many reads", count.sum());
+        while (System.nanoTime() - end < 0) {
+            var unusedCores = serve(1, reads, true);
+        }
+        cluster.deprioritizeCompilers();
+        startNanos = System.nanoTime();
     }
 
     /** Returns the cores that the gateway and the replica servers used. */

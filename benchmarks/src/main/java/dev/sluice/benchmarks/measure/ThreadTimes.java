@@ -53,6 +53,13 @@ public final class ThreadTimes {
                         Long.parseLong(fields[USER]) + Long.parseLong(fields[SYSTEM])));
     }
 
+    /** The ids of the threads whose names start with the prefix. */
+    public Stream<String> ids(String prefix) {
+        return latest.entrySet().stream()
+                .filter(thread -> thread.getValue().pool().startsWith(prefix))
+                .map(thread -> thread.getKey().strip());
+    }
+
     /** The CPU seconds of the threads whose names start with any of the prefixes. */
     public DoubleSummaryStatistics seconds(String... prefixes) {
         return latest.values().stream()

@@ -6,9 +6,9 @@ import java.util.Locale;
 /** A benchmark command, and the rows that the README takes from its output. */
 enum Part {
     SERVING(
-            "serving --entities=500000 --fields=10 --seconds=1",
+            "serving --entities=400000 --fields=10 --seconds=1",
             new Row(
-                    "load 500,000 entities of 10 fields, time with the build",
+                    "load 400,000 entities of 10 fields, time with the build",
                     "Kvrocks",
                     "its build: time ÷ Kvrocks is"),
             new Row("the same", "Valkey", "its build: time ÷ Valkey is"),
@@ -23,13 +23,13 @@ enum Part {
                     "gateway, 1 entity .* Kvrocks is"),
             new Row("the same", "Valkey", "gateway, 1 entity .* Valkey is")),
     COLD(
-            "large --parts=cold --size=600MiB",
+            "large --parts=cold --size=400MiB",
             new Row(
                     "Java client: 64 concurrent single reads from disk, 20 columns",
                     "the raw disk (`fio`)",
                     "time per cold read .*:")),
     KINDS(
-            "large --parts=kinds --size=500MiB",
+            "large --parts=kinds --size=400MiB",
             new Row("Redis client: read 100 entities from disk, p50", "Kvrocks", "all fields, cold: .*:"),
             new Row("the same for missing entities", "Kvrocks", "missing entities, cold: .*:"),
             new Row("load a table, CPU time", "DuckDB sorting it", "load ÷ DuckDB.*:"),
