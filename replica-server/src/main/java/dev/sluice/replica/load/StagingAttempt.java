@@ -11,7 +11,6 @@ import dev.sluice.bulkload.load.LoadOrder;
 import dev.sluice.bulkload.load.member.StagingRules;
 import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.store.ExpectedFiles;
-import dev.sluice.bulkload.store.GuardedStore;
 import dev.sluice.bulkload.store.PartitionSource;
 import dev.sluice.bulkload.store.RetryingStore;
 import dev.sluice.bulkload.store.StorePolicy;
@@ -185,8 +184,7 @@ final class StagingAttempt {
             retriedError = calls::findRetriedError;
             BlockStore store = calls.call(() -> node.stores().require(order.provider()));
             PartitionSource source = new PartitionSource(
-                    ExpectedFiles.onReplicaServer(GuardedStore.confinedTo(store, order.allowedSets())),
-                    order.partitionPath());
+                    ExpectedFiles.onReplicaServer(store, order.allowedSets()), order.partitionPath());
             Manifest manifest = readManifest(source, calls);
             listener.onManifest(totals(manifest));
             fetch(source, manifest, prefetched, slot);

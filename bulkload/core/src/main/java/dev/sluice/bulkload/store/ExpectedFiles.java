@@ -5,6 +5,7 @@ import dev.sluice.bulkload.store.BlockStoreException.Kind;
 import dev.sluice.common.Internal;
 import dev.sluice.common.rpc.StoreHints;
 import java.io.InputStream;
+import java.util.List;
 
 /**
  * A view of a mount for reading files that a meta leader has seen. If this server misses one, its mount may be late or its cache stale, so
@@ -23,10 +24,14 @@ public final class ExpectedFiles extends ForwardingStore {
         this.mayBeMissing = mayBeMissing;
     }
 
-    /** A replica server waits for every file, and leaves it to the meta leader to find that a file was deleted. */
-    public static BlockStore onReplicaServer(BlockStore store) {
-        return of(store, path -> {
-            // Readers try both names that a manifest may have.
+    /**
+     * A replica server waits for every file, and leaves it to the meta leader to find that a file was deleted.
+     *
+     * @param allowedSets see {@link GuardedStore#confinedTo}
+     */
+    public static BlockStore onReplicaServer(BlockStore store, List<String> allowedSets) {
+        return of(GuardedStore.confinedTo(store, allowedSets), path -> {
+            // Readers try both names that a manifest may have. The confined view cannot list a directory.
             int slash = path.lastIndexOf('/');
             String name = path.substring(slash + 1);
             return name.startsWith(FileSetLocation.MANIFEST_NAME)

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,10 +41,12 @@ final class MountsTest {
                 .isFalse();
     }
 
-    @Test
-    void onlyALeaderThatSeesTheRootCallsAFileMissing() throws IOException {
+    @ParameterizedTest
+    @CsvSource({"false", "true"})
+    void onlyALeaderThatSeesTheRootCallsAFileMissing(boolean isConfined) throws IOException {
+        List<String> allowedSets = isConfined ? List.of(SET.cluster() + "/" + SET.app()) : List.of();
         BlockStore leader = ExpectedFiles.onMetaLeader(LocalBlockStore.below(mount), SET);
-        BlockStore replica = ExpectedFiles.onReplicaServer(LocalBlockStore.below(mount));
+        BlockStore replica = ExpectedFiles.onReplicaServer(LocalBlockStore.below(mount), allowedSets);
         assertFails(Kind.TRANSIENT, () -> leader.size(FILE));
         assertFails(Kind.TRANSIENT, () -> replica.size(SET.manifestPath(0)));
 
