@@ -1,5 +1,6 @@
 package dev.sluice.common.security;
 
+import io.netty.handler.ssl.OpenSslCertificateCompressionConfig;
 import dev.sluice.common.Internal;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -85,6 +86,8 @@ public final class BoringSsl {
                         .filter(OpenSsl::isCipherSuiteAvailable)
                         .toList())
                 .option(OpenSslContextOption.GROUPS, GROUPS.toArray(String[]::new))
+                // Netty would compress the same certificate again in each handshake.
+                .option(OpenSslContextOption.CERTIFICATE_COMPRESSION_ALGORITHMS, OpenSslCertificateCompressionConfig.newBuilder().build())
                 // The JDK verifies the chains, which takes too long for a network thread.
                 .option(OpenSslContextOption.USE_TASKS, verifiesClients)
                 .build();

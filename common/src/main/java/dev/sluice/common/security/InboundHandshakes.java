@@ -29,7 +29,7 @@ public final class InboundHandshakes {
      */
     static final int COMPUTING_MAX = Math.max(2, Runtime.getRuntime().availableProcessors());
 
-    private static final int ACCEPTS_PER_HANDSHAKE = 32;
+    static final int ACCEPTS_PER_HANDSHAKE = 32;
 
     private final Supplier<ServerContexts> contexts;
     private final HandshakeQueue queue;
@@ -48,7 +48,8 @@ public final class InboundHandshakes {
      * in the kernel's queue, which serves the oldest first.
      */
     public static RecvByteBufAllocator eagerAccepts() {
-        return new ServerChannelRecvByteBufAllocator().maxMessagesPerRead(ACCEPTS_PER_HANDSHAKE * COMPUTING_MAX);
+        // Netty's epoll listener mistakes each accept for a short read, and would stop after it.
+        return new ServerChannelRecvByteBufAllocator().respectMaybeMoreData(false).maxMessagesPerRead(ACCEPTS_PER_HANDSHAKE * COMPUTING_MAX);
     }
 
     /**

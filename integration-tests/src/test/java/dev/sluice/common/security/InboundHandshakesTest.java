@@ -1,5 +1,10 @@
 package dev.sluice.common.security;
 
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import io.netty.handler.ssl.OpenSslContextOption;
+import io.netty.handler.ssl.SslProvider;
+import io.netty.handler.ssl.SslContextBuilder;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -176,6 +181,30 @@ final class InboundHandshakesTest {
 
         assertThat(failures.get(0)).startsWith("PKIX path validation failed");
         assertThat(failures.get(1)).endsWith("the peer's log has the reason");
+    }
+
+    /** The signature after a second hello would be outside the queue's bound. */
+    @ParameterizedTest
+    @ValueSource(strings = {"x25519 secp256r1", "secp256r1 x25519", "secp384r1 x25519"})
+    void oneHelloIsEnoughWhicheverGroupTheClientPrefers(String groups) throws Exception {
+        SslHandler handler = SslContextBuilder.forClient()
+                .sslProvider(SslProvider.OPENSSL)
+                .trustManager(InsecureTrustManagerFactory.INSTANCE)
+                .option(OpenSslContextOption.GROUPS, groups.split(" "))
+                .build()
+                .newHandler(ByteBufAllocator.DEFAULT);
+        EmbeddedChannel client = new EmbeddedChannel(handler, new CloseOnError());
+        channels.add(client);
+        Path file = directory.resolve("server");
+        handshakes = Tls.ofListener(new TlsSettings.Identity(file, file)).inbound();
+
+        EmbeddedChannel accepted = accept(take(client.readOutbound()));
+        while (!accepted.outboundMessages().isEmpty()) {
+            client.writeInbound(accepted.<Object>readOutbound());
+        }
+
+        assertThat(accepted.pipeline().get(SslHandler.class).engine()).isInstanceOf(OpenSslEngine.class);
+        assertThat(handler.handshakeFuture().isSuccess()).isTrue();
     }
 
     @Test
