@@ -1,5 +1,6 @@
 package dev.sluice.benchmarks.large;
 
+import dev.sluice.dist.onebox.OneboxProcesses;
 import dev.sluice.benchmarks.measure.Output;
 import dev.sluice.benchmarks.measure.Samples;
 import dev.sluice.benchmarks.serving.Entities;
@@ -22,6 +23,10 @@ record BackgroundLatency(Workbench bench, RealisticTable data) {
     private static final int ROUNDS = 5;
     private static final int WARM_UP_ROUNDS = 2;
     private static final int CACHE_MEBIBYTES = 32;
+    /** Keeps the cleanup after one work out of the quiet period before the next. */
+    private static final int SETTLE_MS = 2_000;
+
+    private static final String SMALL_APP = "small";
     private static final String REPLACE = "replace";
 
     void run() throws IOException, StoppedException {
@@ -44,82 +49,95 @@ record BackgroundLatency(Workbench bench, RealisticTable data) {
     }
 
     private Map<String, List<LoadTimeline>> measureSluice() throws IOException, StoppedException {
-        Map<String, List<LoadTimeline>> runs = new LinkedHashMap<>();
-        Path root = bench.directory().resolve("sets");
-        bench.build(bench.export(data), root, 8);
-        try (LargeCluster cluster = LargeCluster.start(bench, "cluster", 1, 1)) {
+        Path whole = build(data, "whole");
+        Path small = build(tenth(), "small");
+        // The first touch of a heap page can take many milliseconds in a virtual machine. A warm server has touched them all.
+        try (LargeCluster cluster = LargeCluster.start(bench, "cluster", 1, 1, OneboxProcesses.OUR_CLASSES, "-XX:+AlwaysPreTouch")) {
             cluster.restartWithCache(CACHE_MEBIBYTES);
-            Map<String, SingleReads.Work> works = new LinkedHashMap<>();
-            String app = "--app=" + Entities.APP;
-            works.put(
-                    REPLACE,
-                    () -> cluster.runHere(
-                            "load", Workbench.setIn(root).toString(), app, "--mode=replace", "--replicas=1"));
-            works.put(
-                    "app checkpoint",
-                    () -> cluster.runHere(
-                            "checkpoint_app",
-                            app,
-                            "--watch",
-                            "--to=" + Files.createTempDirectory(bench.directory(), "backup")));
-            works.put("scrub", () -> cluster.runHere("scrub", app, "--watch"));
-            for (int round = 0; round < WARM_UP_ROUNDS; round++) {
-                for (SingleReads.Work warmUp : works.values()) {
-                    warmUp.run();
-                }
-            }
+            replace(cluster, whole, Entities.APP);
             try (SingleReads reads = new SingleReads(cluster.startGateway(), data)) {
                 reads.warmUp(bench);
-                reads.during(Selection.ONE, data.count(), this::idle);
-                for (int round = 0; round < ROUNDS; round++) {
-                    for (var work : works.entrySet()) {
-                        runs.computeIfAbsent(work.getKey(), any -> new ArrayList<>())
-                                .add(readThrough("Sluice's gateway", work.getKey(), reads, work.getValue()));
+                bench.progress("warming up");
+                reads.during(Selection.ONE, data.count(), () -> {
+                    for (int round = 0; round < WARM_UP_ROUNDS; round++) {
+                        for (SingleReads.Work work : works(cluster, small, SMALL_APP).values()) {
+                            work.run();
+                        }
                     }
-                }
+                });
+                return readThrough("Sluice's gateway", reads, data.count(), works(cluster, whole, Entities.APP), ROUNDS);
             }
         }
-        return runs;
     }
 
+    private RealisticTable tenth() {
+        return RealisticTable.ofBytes((long) data.count() * RealisticTable.ENTITY_BYTES / 10);
+    }
+
+    private Path build(RealisticTable table, String name) throws IOException, StoppedException {
+        Path root = bench.directory().resolve(name);
+        bench.build(bench.export(table), root, 8);
+        return Workbench.setIn(root);
+    }
+
+    /** The budget gives work the same rate at every size, so a small app shortens the app checkpoint and the scrub. */
+    private Map<String, SingleReads.Work> works(LargeCluster cluster, Path set, String replacedApp) {
+        Map<String, SingleReads.Work> works = new LinkedHashMap<>();
+        String app = "--app=" + SMALL_APP;
+        works.put(REPLACE, () -> replace(cluster, set, replacedApp));
+        works.put("app checkpoint", () -> cluster.runHere(
+                "checkpoint_app", app, "--watch", "--to=" + Files.createTempDirectory(bench.directory(), "backup")));
+        works.put("scrub", () -> cluster.runHere("scrub", app, "--watch"));
+        return works;
+    }
+
+    private static void replace(LargeCluster cluster, Path set, String app) throws IOException, StoppedException {
+        cluster.runHere("load", set.toString(), "--app=" + app, "--mode=replace", "--replicas=1");
+    }
+
+    /** Kvrocks starts with only a tenth of the table, which is the part that is read. That saves minutes, and favors Kvrocks. */
     private LoadTimeline measureKvrocks() throws IOException, StoppedException {
         Path files = Files.createDirectories(bench.directory().resolve("kvrocks"));
-        try (KvrocksStore kvrocks =
-                new KvrocksStore(data, files, KvrocksComparison.LOADING_CACHE_MEBIBYTES, bench.stop())) {
+        try (KvrocksStore first = new KvrocksStore(tenth(), files, KvrocksComparison.LOADING_CACHE_MEBIBYTES, bench.stop())) {
             bench.progress("loading Kvrocks");
-            kvrocks.load();
-            kvrocks.resizeCache(CACHE_MEBIBYTES);
+            first.load();
+        }
+        try (KvrocksStore kvrocks = new KvrocksStore(data, files, CACHE_MEBIBYTES, bench.stop());
+                SingleReads reads = new SingleReads(kvrocks.port(), data)) {
             Path commands = kvrocks.writeInput();
             bench.run(List.of("sync"));
-            try (SingleReads reads = new SingleReads(kvrocks.port(), data)) {
-                return readThrough("Kvrocks", REPLACE, reads, () -> kvrocks.pipe(commands));
-            }
+            var runs = readThrough("Kvrocks", reads, tenth().count(), Map.of(REPLACE, () -> kvrocks.pipe(commands)), 1);
+            return Objects.requireNonNull(runs.get(REPLACE)).get(0);
         }
     }
 
-    private LoadTimeline readThrough(String store, String name, SingleReads reads, SingleReads.Work work)
+    /** Reads through rounds of the works, with a quiet period before and after each. */
+    private Map<String, List<LoadTimeline>> readThrough(
+            String store, SingleReads reads, int entities, Map<String, SingleReads.Work> works, int rounds)
             throws IOException, StoppedException {
-        AtomicLong start = new AtomicLong();
-        AtomicLong end = new AtomicLong();
-        Samples samples = reads.during(Selection.ONE, data.count(), () -> {
+        record Span(String work, long startNanos, long endNanos) {}
+        List<Span> spans = new ArrayList<>();
+        Samples samples = reads.during(Selection.ONE, entities, () -> {
             bench.stop().sleep(1_000); // the readers' threads start
             idle();
-            start.set(System.nanoTime());
-            work.run();
-            end.set(System.nanoTime());
-            if (name.equals(REPLACE)) {
-                idle(); // for the plot
+            for (int round = 1; round <= rounds; round++) {
+                bench.progress("%s: round %d of %d", store, round, rounds);
+                for (var work : works.entrySet()) {
+                    long start = System.nanoTime();
+                    work.getValue().run();
+                    spans.add(new Span(work.getKey(), start, System.nanoTime()));
+                    bench.stop().sleep(SETTLE_MS);
+                    idle();
+                }
             }
         });
-        LoadTimeline timeline = new LoadTimeline(store, samples, start.get(), end.get());
-        bench.report(
-                timeline.during().p99Ms(),
-                "%s, %s of %.1f s: read p99 ms (%.2f before)",
-                store,
-                name,
-                timeline.loadSeconds(),
-                timeline.before().p99Ms());
-        return timeline;
+        Map<String, List<LoadTimeline>> runs = new LinkedHashMap<>();
+        for (Span span : spans) {
+            LoadTimeline run = new LoadTimeline(store, samples, span.startNanos(), span.endNanos());
+            bench.report(run.during().p99Ms(), "%s, %s of %.1f s: read p99 ms (%.2f before)", store, span.work(), run.loadSeconds(), run.before().p99Ms());
+            runs.computeIfAbsent(span.work(), any -> new ArrayList<>()).add(run);
+        }
+        return runs;
     }
 
     private void idle() throws StoppedException {
