@@ -79,6 +79,21 @@ public final class DeadRanges {
             return sequence <= reader.sequence() && hasExpiredFor(reader);
         }
 
+        boolean isContinuedBy(Range next) {
+            return Arrays.equals(end, next.start)
+                    && (expiry == StoredValue.NEVER) == (next.expiry == StoredValue.NEVER);
+        }
+
+        /** The result holds for the readers for which both parts hold. */
+        Range join(Range next) {
+            return new Range(
+                    start,
+                    next.end,
+                    Math.max(sequence, next.sequence),
+                    later(expiry, next.expiry),
+                    Math.min(cutBy, next.cutBy));
+        }
+
         long bytes() {
             return (long) RANGE_BYTES + start.length + end.length;
         }
@@ -184,13 +199,12 @@ public final class DeadRanges {
             return;
         }
         Map.Entry<byte[], Range> lower = ranges.lowerEntry(range.start());
-        if (lower != null && Arrays.equals(lower.getValue().end(), range.start())) {
+        if (lower != null && lower.getValue().isContinuedBy(range)) {
             Range last = lower.getValue();
-            long sequence = Math.max(last.sequence(), range.sequence());
-            if ((last.sequence() == range.sequence() || sequence + SETTLED_WRITES <= reader.sequence())
-                    && (last.expiry() == StoredValue.NEVER) == (range.expiry() == StoredValue.NEVER)) {
+            Range both = last.join(range);
+            if (last.sequence() == range.sequence() || both.sequence() + SETTLED_WRITES <= reader.sequence()) {
                 remove(last);
-                put(new Range(last.start(), range.end(), sequence, later(last.expiry(), range.expiry()), 0));
+                put(both);
                 return;
             }
         }
@@ -206,9 +220,28 @@ public final class DeadRanges {
         }
     }
 
+    /** Writes in random order split a run into many adjacent ranges. Joining them loses nothing for later reads. */
+    private void joinAdjacent() {
+        Range last = null;
+        for (Range range : List.copyOf(ranges.values())) {
+            if (last != null && last.isContinuedBy(range)) {
+                remove(last);
+                remove(range);
+                last = last.join(range);
+                put(last);
+            } else {
+                last = range;
+            }
+        }
+    }
+
     /** Drops the older cut ranges, and then every fourth range. Ascending writes leave many empty ones, and cut the long rest last. */
     private void evictIfFull() {
-        if (bytes > bytesMax) {
+        if (bytes <= bytesMax) {
+            return;
+        }
+        joinAdjacent();
+        if (bytes > bytesMax - bytesMax / 8) {
             List<Range> cut = ranges.values().stream()
                     .filter(range -> !range.isLong())
                     .sorted(Comparator.comparingLong(Range::cutBy))

@@ -41,6 +41,23 @@ final class DeadRangesTest {
     }
 
     @Test
+    void aRunThatRandomWritesHaveSplitIsJoinedInsteadOfForgotten() {
+        ranges.add(reader(1), key(0), key(1_000), 0);
+        for (int sequence = 2; sequence < 500; sequence++) {
+            byte[] written = key(sequence * 617 % 1_000);
+            ranges.onRow(written);
+            ranges.onAllVisible();
+            // The row has been deleted again, and a read has passed it.
+            ranges.add(reader(sequence), written, Arrays.copyOf(written, written.length + 1), 0);
+
+            assertThat(jump(sequence, 0)).isEqualTo(key(1_000));
+            assertThat(DeadRanges.precedes(written, jump(sequence - 1, 0)))
+                    .as("hidden from an older snapshot")
+                    .isFalse();
+        }
+    }
+
+    @Test
     void memoryIsBounded() {
         for (int i = 0; i < 2_000; i += 2) {
             ranges.add(reader(1), key(i), key(i + 1), 0);
