@@ -1,11 +1,11 @@
 package dev.sluice.benchmarks.large;
 
-import dev.sluice.dist.onebox.OneboxProcesses;
 import dev.sluice.benchmarks.measure.Output;
 import dev.sluice.benchmarks.measure.Samples;
 import dev.sluice.benchmarks.serving.Entities;
 import dev.sluice.benchmarks.serving.KvrocksStore;
 import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.dist.onebox.OneboxProcesses;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,7 +15,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToDoubleFunction;
 
 /** Single reads while a server loads, writes an app checkpoint and scrubs, and while Kvrocks receives the same rows. */
@@ -51,8 +50,10 @@ record BackgroundLatency(Workbench bench, RealisticTable data) {
     private Map<String, List<LoadTimeline>> measureSluice() throws IOException, StoppedException {
         Path whole = build(data, "whole");
         Path small = build(tenth(), "small");
-        // The first touch of a heap page can take many milliseconds in a virtual machine. A warm server has touched them all.
-        try (LargeCluster cluster = LargeCluster.start(bench, "cluster", 1, 1, OneboxProcesses.OUR_CLASSES, "-XX:+AlwaysPreTouch")) {
+        // The first touch of a heap page can take many milliseconds in a virtual machine. A warm server has touched
+        // them all.
+        try (LargeCluster cluster =
+                LargeCluster.start(bench, "cluster", 1, 1, OneboxProcesses.OUR_CLASSES, "-XX:+AlwaysPreTouch")) {
             cluster.restartWithCache(CACHE_MEBIBYTES);
             replace(cluster, whole, Entities.APP);
             try (SingleReads reads = new SingleReads(cluster.startGateway(), data)) {
@@ -60,12 +61,14 @@ record BackgroundLatency(Workbench bench, RealisticTable data) {
                 bench.progress("warming up");
                 reads.during(Selection.ONE, data.count(), () -> {
                     for (int round = 0; round < WARM_UP_ROUNDS; round++) {
-                        for (SingleReads.Work work : works(cluster, small, SMALL_APP).values()) {
+                        for (SingleReads.Work work :
+                                works(cluster, small, SMALL_APP).values()) {
                             work.run();
                         }
                     }
                 });
-                return readThrough("Sluice's gateway", reads, data.count(), works(cluster, whole, Entities.APP), ROUNDS);
+                return readThrough(
+                        "Sluice's gateway", reads, data.count(), works(cluster, whole, Entities.APP), ROUNDS);
             }
         }
     }
@@ -85,8 +88,13 @@ record BackgroundLatency(Workbench bench, RealisticTable data) {
         Map<String, SingleReads.Work> works = new LinkedHashMap<>();
         String app = "--app=" + SMALL_APP;
         works.put(REPLACE, () -> replace(cluster, set, replacedApp));
-        works.put("app checkpoint", () -> cluster.runHere(
-                "checkpoint_app", app, "--watch", "--to=" + Files.createTempDirectory(bench.directory(), "backup")));
+        works.put(
+                "app checkpoint",
+                () -> cluster.runHere(
+                        "checkpoint_app",
+                        app,
+                        "--watch",
+                        "--to=" + Files.createTempDirectory(bench.directory(), "backup")));
         works.put("scrub", () -> cluster.runHere("scrub", app, "--watch"));
         return works;
     }
@@ -98,7 +106,8 @@ record BackgroundLatency(Workbench bench, RealisticTable data) {
     /** Kvrocks starts with only a tenth of the table, which is the part that is read. That saves minutes, and favors Kvrocks. */
     private LoadTimeline measureKvrocks() throws IOException, StoppedException {
         Path files = Files.createDirectories(bench.directory().resolve("kvrocks"));
-        try (KvrocksStore first = new KvrocksStore(tenth(), files, KvrocksComparison.LOADING_CACHE_MEBIBYTES, bench.stop())) {
+        try (KvrocksStore first =
+                new KvrocksStore(tenth(), files, KvrocksComparison.LOADING_CACHE_MEBIBYTES, bench.stop())) {
             bench.progress("loading Kvrocks");
             first.load();
         }
@@ -134,7 +143,13 @@ record BackgroundLatency(Workbench bench, RealisticTable data) {
         Map<String, List<LoadTimeline>> runs = new LinkedHashMap<>();
         for (Span span : spans) {
             LoadTimeline run = new LoadTimeline(store, samples, span.startNanos(), span.endNanos());
-            bench.report(run.during().p99Ms(), "%s, %s of %.1f s: read p99 ms (%.2f before)", store, span.work(), run.loadSeconds(), run.before().p99Ms());
+            bench.report(
+                    run.during().p99Ms(),
+                    "%s, %s of %.1f s: read p99 ms (%.2f before)",
+                    store,
+                    span.work(),
+                    run.loadSeconds(),
+                    run.before().p99Ms());
             runs.computeIfAbsent(span.work(), any -> new ArrayList<>()).add(run);
         }
         return runs;

@@ -1,11 +1,11 @@
 package dev.sluice.common.security;
 
-import io.netty.handler.ssl.OpenSslCertificateCompressionConfig;
 import dev.sluice.common.Internal;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.OpenSsl;
+import io.netty.handler.ssl.OpenSslCertificateCompressionConfig;
 import io.netty.handler.ssl.OpenSslContextOption;
 import io.netty.handler.ssl.OpenSslSessionContext;
 import io.netty.handler.ssl.SslContext;
@@ -87,7 +87,9 @@ public final class BoringSsl {
                         .toList())
                 .option(OpenSslContextOption.GROUPS, GROUPS.toArray(String[]::new))
                 // Netty would compress the same certificate again in each handshake.
-                .option(OpenSslContextOption.CERTIFICATE_COMPRESSION_ALGORITHMS, OpenSslCertificateCompressionConfig.newBuilder().build())
+                .option(
+                        OpenSslContextOption.CERTIFICATE_COMPRESSION_ALGORITHMS,
+                        OpenSslCertificateCompressionConfig.newBuilder().build())
                 // The JDK verifies the chains, which takes too long for a network thread.
                 .option(OpenSslContextOption.USE_TASKS, verifiesClients)
                 .build();

@@ -49,7 +49,9 @@ public final class InboundHandshakes {
      */
     public static RecvByteBufAllocator eagerAccepts() {
         // Netty's epoll listener mistakes each accept for a short read, and would stop after it.
-        return new ServerChannelRecvByteBufAllocator().respectMaybeMoreData(false).maxMessagesPerRead(ACCEPTS_PER_HANDSHAKE * COMPUTING_MAX);
+        return new ServerChannelRecvByteBufAllocator()
+                .respectMaybeMoreData(false)
+                .maxMessagesPerRead(ACCEPTS_PER_HANDSHAKE * COMPUTING_MAX);
     }
 
     /**
