@@ -40,14 +40,14 @@
     <hadoop.version>3.5.0</hadoop.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jedis.version>8.0.2</jedis.version>
-    <jackson.version>2.23.0</jackson.version>
+    <jackson.version>2.23.1</jackson.version>
     <jline.version>3.30.17</jline.version>
     <jspecify.version>1.0.1</jspecify.version>
     <libthrift.version>0.25.0</libthrift.version>
-    <logback.version>1.6.8</logback.version>
+    <logback.version>1.6.10</logback.version>
     <lz4.version>1.14.1</lz4.version>
-    <micrometer.version>1.18.0</micrometer.version>
-    <netty.version>4.2.21.Final</netty.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <netty.version>4.2.22.Final</netty.version>
     <!-- Only for testing the client in an application that uses this release line. -->
     <netty41.version>4.1.141.Final</netty41.version>
     <pcollections.version>5.0.0</pcollections.version>
@@ -56,10 +56,10 @@
     <rocksdb.version>11.8.1</rocksdb.version>
     <s3proxy.version>4.1.0</s3proxy.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <snappy.version>1.1.10.12</snappy.version>
+    <snappy.version>1.1.10.13</snappy.version>
     <thrift-compiler.version>0.23.0.0</thrift-compiler.version>
     <xz.version>1.12</xz.version>
-    <zstd.version>1.6.0-1</zstd.version>
+    <zstd.version>1.6.0-3</zstd.version>
 
     <archunit.version>1.5.0</archunit.version>
     <assertj.version>3.27.7</assertj.version>
@@ -68,7 +68,7 @@
     <kerby.version>2.1.2</kerby.version>
     <lettuce.version>7.9.0.RELEASE</lettuce.version>
     <mockito.version>5.24.0</mockito.version>
-    <junit.version>5.14.4</junit.version>
+    <junit.version>5.14.5</junit.version>
 
     <errorprone.version>2.42.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
@@ -178,7 +178,7 @@
         <plugin><artifactId>maven-site-plugin</artifactId><version>3.21.0</version></plugin>
         <plugin><artifactId>maven-dependency-plugin</artifactId><version>3.8.1</version></plugin>
         <plugin><artifactId>maven-antrun-plugin</artifactId><version>3.1.0</version></plugin>
-        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>build-helper-maven-plugin</artifactId><version>3.6.0</version></plugin>
+        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>build-helper-maven-plugin</artifactId><version>3.6.2</version></plugin>
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId><version>3.6.1</version>
           <configuration>

@@ -29,19 +29,19 @@ jobs:
       image: node:24-bookworm
       options: --privileged --init --shm-size=1g
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           # The compatibility tests build earlier releases from their commits.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: ${{ matrix.java }}
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
-      - uses: actions/cache@v5
+      - uses: actions/cache@v6
         with:
           path: |
             /root/.m2/repository
@@ -57,7 +57,7 @@ jobs:
             push | pull_request) .ci/run ;;
             *) .ci/run --soak --explore ;;
           esac
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: test-reports-jdk-${{ matrix.java }}
