@@ -14,6 +14,7 @@
     <dependency><groupId>dev.sluice</groupId><artifactId>client</artifactId></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>common</artifactId></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>thrift-idl</artifactId></dependency>
+    <dependency><groupId>io.netty</groupId><artifactId>netty-tcnative-classes</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>

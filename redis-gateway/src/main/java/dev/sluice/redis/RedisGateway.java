@@ -270,14 +270,18 @@ public final class RedisGateway implements AutoCloseable {
         keepAlive(channel);
         Tls tls = security.forClients();
         if (tls != null) {
-            channel.pipeline().addLast(tls.inbound().newGate(false, InboundHandshakes.TIMEOUT_MS, cause -> {
-                // A load balancer's check closes the connection without a handshake.
-                if (!(cause instanceof ClosedChannelException)) {
-                    tls.failures()
-                            .addIncoming(
-                                    channel.remoteAddress(), channel.localAddress(), HandshakeFailures.describe(cause));
-                }
-            }));
+            channel.pipeline()
+                    .addLast(new TlsHalfClose())
+                    .addLast(tls.inbound().newGate(false, InboundHandshakes.TIMEOUT_MS, cause -> {
+                        // A load balancer's check closes the connection without a handshake.
+                        if (!(cause instanceof ClosedChannelException)) {
+                            tls.failures()
+                                    .addIncoming(
+                                            channel.remoteAddress(),
+                                            channel.localAddress(),
+                                            HandshakeFailures.describe(cause));
+                        }
+                    }));
         }
         Session session = new Session(
                 worker.commands,

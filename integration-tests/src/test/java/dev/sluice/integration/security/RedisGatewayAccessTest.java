@@ -12,14 +12,18 @@ import dev.sluice.integration.redis.TestGateway;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
+import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import javax.net.SocketFactory;
+import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** TLS, passwords and access control of the Redis gateway. */
 @Tag("long")
@@ -36,12 +40,7 @@ final class RedisGatewayAccessTest {
             TlsSettings.Identity own = cluster.tls("gateway").identity();
             TestCertificateAuthority outer = new TestCertificateAuthority(directory, "outer");
             TlsSettings.Identity port = outer.issue("redis").identity();
-            SocketFactory tls = ((JdkSslContext) SslContextBuilder.forClient()
-                            .sslProvider(SslProvider.JDK)
-                            .trustManager(outer.trusted().toFile())
-                            .build())
-                    .context()
-                    .getSocketFactory();
+            SocketFactory tls = trusting(outer);
             try (TestGateway gateway = TestGateway.start(
                             List.of(cluster.meta()),
                             "allow_writes",
@@ -99,6 +98,42 @@ final class RedisGatewayAccessTest {
                 assertThat(redis.ask("HGETALL", "open:key")).isEqualTo("%[$field, $value]");
             }
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
+    void aClientThatSendsCloseNotifyStillGetsItsReplies(String protocol) throws Exception {
+        TestCertificateAuthority authority = new TestCertificateAuthority(directory, "outer");
+        TlsSettings.Identity port = authority.issue("redis").identity();
+        // Without a cluster, the read is answered at its timeout, which is after the alert.
+        try (TestGateway gateway = TestGateway.start(
+                        FreePorts.find(1),
+                        "read_timeout_ms",
+                        "300",
+                        "tls_certificate",
+                        port.certificate().toString(),
+                        "tls_key",
+                        port.key().toString());
+                SSLSocket socket = (SSLSocket) trusting(authority).createSocket("127.0.0.1", gateway.port());
+                RespClient redis = new RespClient(socket)) {
+            socket.setEnabledProtocols(new String[] {protocol});
+
+            redis.sendRaw("GET users:1\r\nPING\r\n");
+            socket.shutdownOutput();
+
+            assertThat(redis.read().type()).isEqualTo('-');
+            assertThat(redis.read()).hasToString("+PONG");
+            assertThatThrownBy(redis::read).isInstanceOf(EOFException.class);
+        }
+    }
+
+    private static SocketFactory trusting(TestCertificateAuthority authority) throws IOException {
+        return ((JdkSslContext) SslContextBuilder.forClient()
+                        .sslProvider(SslProvider.JDK)
+                        .trustManager(authority.trusted().toFile())
+                        .build())
+                .context()
+                .getSocketFactory();
     }
 
     @Test
