@@ -50,13 +50,13 @@ public final class ActiveCheckpoint {
     }
 
     /**
-     * Whether the partition's writer waits for a late mount. Only the last attempt does, because another member may see the directory now,
-     * and a wait for each partition would add up to hours.
+     * Whether the partition's writer waits for a late mount. Only the last two attempts do, one on each secondary. Before,
+     * another member may see the directory now, and a wait for each partition would add up to hours.
      */
     public boolean waitsForMarker(int index) {
         return phase instanceof RunPhase.Writing writing
                 && writing.markerFailure().isEmpty()
-                && writers.partition(index).isLastAttempt();
+                && writers.partition(index).hasTwoAttemptsAtMost();
     }
 
     /** The reason to refuse an operator's request, if any. Read-only: an accepted request takes effect when its record is committed. */

@@ -63,8 +63,8 @@ public final class Writers {
             return attempt;
         }
 
-        boolean isLastAttempt() {
-            return failures >= FAILURES_MAX - 1;
+        boolean hasTwoAttemptsAtMost() {
+            return failures >= FAILURES_MAX - 2;
         }
 
         /** The member assigned to write the partition; null while no member is alive. */

@@ -81,7 +81,7 @@ final class WritersTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void onlyTheLastAttemptWaitsForAMarkerThatWasWritten(boolean isWritten) {
+    void onlyTheLastTwoAttemptsWaitForAMarkerThatWasWritten(boolean isWritten) {
         checkpoint.on(isWritten ? new RunEvent.MarkerWritten() : new RunEvent.MarkerFailed("denied"), nowMs);
         List<Boolean> waits = new ArrayList<>();
 
@@ -91,7 +91,7 @@ final class WritersTest {
             writers.onReport(0, writer, report(CheckpointPhase.FAILED), nowMs);
         }
 
-        assertThat(waits).containsExactly(false, false, false, isWritten);
+        assertThat(waits).containsExactly(false, false, isWritten, isWritten);
     }
 
     @Test
