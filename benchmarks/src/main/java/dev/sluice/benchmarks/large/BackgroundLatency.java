@@ -18,8 +18,7 @@ import java.util.Objects;
 import java.util.function.ToDoubleFunction;
 
 /** Single reads while a server loads, writes an app checkpoint and scrubs, and while Kvrocks receives the same rows. */
-record BackgroundLatency(Workbench bench, RealisticTable data) {
-    private static final int ROUNDS = 5;
+record BackgroundLatency(Workbench bench, RealisticTable data, int rounds) {
     private static final int WARM_UP_ROUNDS = 2;
     private static final int CACHE_MEBIBYTES = 32;
     /** Keeps the cleanup after one work out of the quiet period before the next. */
@@ -34,7 +33,7 @@ record BackgroundLatency(Workbench bench, RealisticTable data) {
                 slowdown(median(runs, BackgroundLatency::slowdown)),
                 "%s: read p99 ÷ quiet, median of %d",
                 work,
-                ROUNDS));
+                rounds));
         List<LoadTimeline> loads = Objects.requireNonNull(ours.get(REPLACE));
         LoadTimeline theirs = measureKvrocks();
         bench.report(
@@ -52,8 +51,8 @@ record BackgroundLatency(Workbench bench, RealisticTable data) {
         Path small = build(tenth(), "small");
         // The first touch of a heap page can take many milliseconds in a virtual machine. A warm server has touched
         // them all.
-        try (LargeCluster cluster =
-                LargeCluster.start(bench, "cluster", 1, 1, OneboxProcesses.OUR_CLASSES, "-XX:+AlwaysPreTouch")) {
+        try (LargeCluster cluster = LargeCluster.start(
+                bench, "loading-cluster", 1, 1, OneboxProcesses.OUR_CLASSES, "-XX:+AlwaysPreTouch")) {
             cluster.restartWithCache(CACHE_MEBIBYTES);
             replace(cluster, whole, Entities.APP);
             try (SingleReads reads = new SingleReads(cluster.startGateway(), data)) {
@@ -68,7 +67,7 @@ record BackgroundLatency(Workbench bench, RealisticTable data) {
                     }
                 });
                 return readThrough(
-                        "Sluice's gateway", reads, data.count(), works(cluster, whole, Entities.APP), ROUNDS);
+                        "Sluice's gateway", reads, data.count(), works(cluster, whole, Entities.APP), rounds);
             }
         }
     }
@@ -105,7 +104,7 @@ record BackgroundLatency(Workbench bench, RealisticTable data) {
 
     /** Kvrocks starts with only a tenth of the table, which is the part that is read. That saves minutes, and favors Kvrocks. */
     private LoadTimeline measureKvrocks() throws IOException, StoppedException {
-        Path files = Files.createDirectories(bench.directory().resolve("kvrocks"));
+        Path files = Files.createDirectories(bench.directory().resolve("loading-kvrocks"));
         try (KvrocksStore first =
                 new KvrocksStore(tenth(), files, KvrocksComparison.LOADING_CACHE_MEBIBYTES, bench.stop())) {
             bench.progress("loading Kvrocks");
@@ -169,7 +168,7 @@ record BackgroundLatency(Workbench bench, RealisticTable data) {
 
     private void plot(List<LoadTimeline> stores) throws IOException {
         String title = Output.text(
-                "%,d entities, %d connections, %,d reads per second; %,d reads per point",
+                "load of %,d entities, %d connections, %,d reads per second; %,d reads per point",
                 data.count(), SingleReads.CONNECTIONS, SingleReads.READS_PER_SECOND, LoadTimeline.READS_PER_INTERVAL);
         Path target = Path.of(System.getProperty("sluice.home", "."), "benchmarks", "target");
         Path file = Files.createDirectories(target).resolve("read-latency.svg");

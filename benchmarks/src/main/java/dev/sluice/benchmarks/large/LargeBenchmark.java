@@ -29,7 +29,7 @@ import picocli.CommandLine.Spec;
             "",
             "disk: the stored size, the bytes per read, cold reads against fio, and the read latency around a replace.",
             "cold: the same without the replace.",
-            "kvrocks: batches through the gateway, against Kvrocks, on a fifth of the table.",
+            "kvrocks: batches through the gateway, against Kvrocks, and one round of background, on a fifth of the table.",
             "background: single reads during a replace, an app checkpoint and a scrub, and while Kvrocks loads."
                     + " Plots the loads in benchmarks/target/read-latency.svg.",
             "replicas: batches, idle cost and memory of a server with 512 replicas, on a fifth of the table.",
@@ -174,8 +174,11 @@ public final class LargeBenchmark implements Callable<Integer> {
                     spec.commandLine().getErr());
             switch (part) {
                 case DISK, COLD -> DiskReads.run(bench, whole, part == Part.DISK);
-                case KVROCKS -> new KvrocksComparison(bench, fifth).run();
-                case BACKGROUND -> new BackgroundLatency(bench, whole).run();
+                case KVROCKS -> {
+                    new KvrocksComparison(bench, fifth).run();
+                    new BackgroundLatency(bench, fifth, 1).run();
+                }
+                case BACKGROUND -> new BackgroundLatency(bench, whole, 5).run();
                 case REPLICAS -> new ManyReplicas(bench, fifth).run();
                 case NIGHT -> NightlyCosts.nights(bench, whole, NightlyCosts.MEASURED_NIGHT);
                 case MONTH -> NightlyCosts.nights(bench, whole, 30);

@@ -55,7 +55,10 @@ enum Part {
                     "replace 3 million entities under reads, time without the build",
                     "Kvrocks",
                     "duration of the replace ÷ Kvrocks.*:"),
-            new Row("read p99 during that load", "Kvrocks", "single reads during a load: .*:"),
+            new Row(
+                    "read p99 during that load",
+                    "Kvrocks, read in a tenth of the table",
+                    "single reads during a load: .*:"),
             new Row("the same", "Sluice without a load", "replace: read p99 ÷ quiet.*:"));
 
     private final String command;
