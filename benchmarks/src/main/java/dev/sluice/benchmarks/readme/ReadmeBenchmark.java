@@ -12,6 +12,7 @@ import java.io.File;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.lang.management.ManagementFactory;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -109,7 +110,7 @@ public final class ReadmeBenchmark implements Callable<Integer> {
                 .directory(new File(System.getProperty("sluice.home", ".")))
                 .redirectErrorStream(true)
                 .start();
-        try (BufferedReader lines = process.inputReader()) {
+        try (BufferedReader lines = process.inputReader(StandardCharsets.UTF_8)) {
             CompletableFuture<Void> copied =
                     CompletableFuture.runAsync(() -> lines.lines().forEach(line -> {
                         output.append(line).append('\n');
