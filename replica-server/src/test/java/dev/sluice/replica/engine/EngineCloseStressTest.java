@@ -96,6 +96,7 @@ class EngineCloseStressTest {
                     engine.status().knownDurableDecree();
                     engine.status().lastWriteMs();
                     engine.status().guardedWrites();
+                    engine.status().countsWrites();
                 },
                 engine -> engine.maintenance().firstExpiry(),
                 engine -> engine.maintenance().beginExpiryScan(),
