@@ -82,19 +82,23 @@ record BackgroundLatency(Workbench bench, RealisticTable data, int rounds) {
         return Workbench.setIn(root);
     }
 
-    /** The budget gives work the same rate at every size, so a small app shortens the app checkpoint and the scrub. */
-    private Map<String, SingleReads.Work> works(LargeCluster cluster, Path set, String replacedApp) {
+    /** The budget gives work the same rate at every size, so the small app stands in for a scrub that would take minutes. */
+    private Map<String, SingleReads.Work> works(LargeCluster cluster, Path set, String app) {
         Map<String, SingleReads.Work> works = new LinkedHashMap<>();
-        String app = "--app=" + SMALL_APP;
-        works.put(REPLACE, () -> replace(cluster, set, replacedApp));
+        works.put("replace without the budget", () -> {
+            cluster.setAdaptiveThrottling(false);
+            replace(cluster, set, app);
+            cluster.setAdaptiveThrottling(true);
+        });
+        works.put(REPLACE, () -> replace(cluster, set, app));
         works.put(
                 "app checkpoint",
                 () -> cluster.runHere(
                         "checkpoint_app",
-                        app,
+                        "--app=" + app,
                         "--watch",
                         "--to=" + Files.createTempDirectory(bench.directory(), "backup")));
-        works.put("scrub", () -> cluster.runHere("scrub", app, "--watch"));
+        works.put("scrub", () -> cluster.runHere("scrub", "--app=" + SMALL_APP, "--watch"));
         return works;
     }
 

@@ -19,6 +19,7 @@ import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.OneboxProcesses;
 import dev.sluice.dist.onebox.Readiness;
 import dev.sluice.meta.MetaOptions;
+import dev.sluice.replica.throttle.ThrottleOptions;
 import dev.sluice.wire.admin.NodeStatus;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -160,6 +161,12 @@ final class LargeCluster implements AutoCloseable {
         if (Sluice.run(writer, writer, withCluster(arguments).toArray(String[]::new)) != 0) {
             throw new IOException(arguments[0] + " failed: " + output);
         }
+    }
+
+    void setAdaptiveThrottling(boolean isEnabled) {
+        layout.replicaServers()
+                .forEach(server -> client.admin()
+                        .remoteCommand(server, ThrottleOptions.ADAPTIVE_COMMAND, List.of(Boolean.toString(isEnabled))));
     }
 
     /** Loads all columns of an export, and deletes the set. */

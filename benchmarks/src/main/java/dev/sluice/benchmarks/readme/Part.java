@@ -59,7 +59,8 @@ enum Part {
                     "read p99 during that load",
                     "Kvrocks, read in a tenth of the table",
                     "single reads during a load: .*:"),
-            new Row("the same", "Sluice without a load", "replace: read p99 ÷ quiet.*:"));
+            new Row("the same", "Sluice without a load", "replace: read p99 ÷ quiet.*:"),
+            new Row("the same without the CPU budget", "Sluice without a load", "budget: read p99 ÷ quiet.*:"));
 
     private final String command;
 
