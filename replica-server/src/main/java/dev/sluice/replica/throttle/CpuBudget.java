@@ -36,7 +36,7 @@ public final class CpuBudget {
         SCAN(0.1),
         SCRUB(0.1);
 
-        private final double guaranteedPart;
+        final double guaranteedPart;
 
         Work(double guaranteedPart) {
             this.guaranteedPart = guaranteedPart;

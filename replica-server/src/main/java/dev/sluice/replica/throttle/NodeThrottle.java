@@ -11,7 +11,6 @@ import dev.sluice.common.metrics.Metrics;
 import dev.sluice.common.time.Clock;
 import dev.sluice.common.time.EventLoop;
 import java.util.ArrayDeque;
-import java.util.Collections;
 import java.util.Deque;
 import java.util.Map;
 import java.util.TreeMap;
@@ -58,8 +57,9 @@ public final class NodeThrottle {
     private @Nullable Histogram spare;
     private long bytesSeen;
     private long cpuNanosSeen;
-    /** The total of requests at each recent tick. */
-    private final Deque<Long> requestTotals = new ArrayDeque<>();
+    private long requestsSeen;
+    /** The requests of each recent tick. */
+    private final Deque<Long> recentRequests = new ArrayDeque<>();
 
     private volatile long networkWaitMicros;
 
@@ -129,12 +129,14 @@ public final class NodeThrottle {
     }
 
     private synchronized void adjustCpu(long requests) {
-        requestTotals.addLast(requests);
-        if (requestTotals.size() > CLIENTS_MS / AdaptiveLimit.TICK_MS) {
-            requestTotals.removeFirst();
-        }
         // The total falls when a replica closes.
-        if (requests - Collections.min(requestTotals) < REQUESTS_MIN || !config.get(ThrottleOptions.ADAPTIVE)) {
+        recentRequests.addLast(Math.max(0, requests - requestsSeen));
+        requestsSeen = requests;
+        if (recentRequests.size() > CLIENTS_MS / AdaptiveLimit.TICK_MS) {
+            recentRequests.removeFirst();
+        }
+        if (recentRequests.stream().mapToLong(Long::longValue).sum() < REQUESTS_MIN
+                || !config.get(ThrottleOptions.ADAPTIVE)) {
             networkWaitMicros = 0;
             cpu.lift();
             return;
@@ -142,7 +144,9 @@ public final class NodeThrottle {
         networkWaitMicros = processors.networkWaitMicros();
         boolean clientsSuffer = state.readP99Micros() > state.slowP99Micros()
                 || networkWaitMicros > WAIT_MICROS_PER_PERCENT * (config.get(ThrottleOptions.SLOW_PERCENT) - 100);
-        double forFloor = hasOwnFloor() ? config.get(ThrottleOptions.FLOOR) / BYTES_PER_CPU_SECOND : 0;
+        double forFloor = hasOwnFloor()
+                ? config.get(ThrottleOptions.FLOOR) / BYTES_PER_CPU_SECOND / CpuBudget.Work.LOAD.guaranteedPart
+                : 0;
         cpu.onTick(clientsSuffer, Math.max(CPU_PART_MIN * processors.count(), forFloor), allButOne());
     }
 

@@ -22,8 +22,7 @@ import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.testing.InMemoryEngineFactory;
 import dev.sluice.replica.mutation.Change.RowChange;
 import dev.sluice.replica.node.AgreedClock;
-import dev.sluice.replica.throttle.CpuBudget;
-import dev.sluice.replica.throttle.Processors;
+import dev.sluice.replica.throttle.BusyProcessors;
 import dev.sluice.wire.internal.BeatReply;
 import dev.sluice.wire.internal.CheckpointOrder;
 import dev.sluice.wire.internal.CheckpointPhase;
@@ -43,6 +42,7 @@ import org.junit.jupiter.api.Test;
 
 final class PartitionCheckpointTest {
     private final VirtualTime time = new VirtualTime();
+    private final BusyProcessors processors = new BusyProcessors();
     private final InMemoryEngineFactory engines =
             new InMemoryEngineFactory(new CrashableFileSystem(), staged -> List.of());
     private final Engine engine = engines.open(Path.of("/engine"));
@@ -63,7 +63,7 @@ final class PartitionCheckpointTest {
             new NodeCheckpoints(
                     new BlockStores(List.of()).with("store", new InMemoryBlockStore()),
                     TransferThrottle.unlimited(time),
-                    new CpuBudget(Processors.SIMULATED, time),
+                    processors.budget(time),
                     time,
                     slots,
                     waiting::add,
@@ -174,6 +174,19 @@ final class PartitionCheckpointTest {
         tick();
 
         assertThat(written).containsExactly("live");
+    }
+
+    @Test
+    void anUploadWaitsForTheCpuBudget() {
+        processors.msPerSlice = 10;
+        put("row", StoredValue.NEVER);
+        save.onOrder(order(7, 1), 0);
+        save.onTick(engine.reader(), engine.status().appliedDecree(), prepared);
+        time.advance(1);
+        tick();
+
+        assertThat(written).containsExactly("row");
+        assertThat(processors.sleptMs).isPositive();
     }
 
     @Test

@@ -34,8 +34,7 @@ import dev.sluice.replica.replication.Prepare;
 import dev.sluice.replica.storage.CorruptionTracker;
 import dev.sluice.replica.storage.ReplicaSettings;
 import dev.sluice.replica.storage.StorageServices;
-import dev.sluice.replica.throttle.CpuBudget;
-import dev.sluice.replica.throttle.Processors;
+import dev.sluice.replica.throttle.BusyProcessors;
 import dev.sluice.replica.upkeep.ExpiryScanBudget;
 import dev.sluice.replica.upkeep.MaintenanceServices;
 import dev.sluice.replica.upkeep.NodeScrubs;
@@ -72,6 +71,7 @@ public final class OneNode implements Replicas.Listener {
     public static final long SCRUB_MS = 3_600_000;
 
     public final VirtualTime time = new VirtualTime();
+    public final BusyProcessors processors = new BusyProcessors();
     public final CrashableFileSystem files = new CrashableFileSystem();
     final AgreedClock agreedClock = new AgreedClock(time);
     /** How far the meta leader's wall clock is ahead of this node's. */
@@ -217,7 +217,7 @@ public final class OneNode implements Replicas.Listener {
                 ReplicasTest.noAppCheckpoints(time),
                 new NodeScrubs(time, SCRUB_MS, 1 << 20, bytes -> throttleWaitMs),
                 expiryBudget,
-                new CpuBudget(Processors.SIMULATED, time));
+                processors.budget(time));
         ReplicaServices services = new ReplicaServices(
                 SELF,
                 time.wallMs(),

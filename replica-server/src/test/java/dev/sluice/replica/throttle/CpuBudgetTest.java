@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
+import dev.sluice.bulkload.throttle.AdaptiveLimit;
 import dev.sluice.bulkload.transfer.GroupRelay;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
@@ -97,12 +98,29 @@ class CpuBudgetTest {
     }
 
     @Test
+    void theLimitOutlastsAClosedReplicaButNotTheClients() {
+        Server server = new Server(8).run(LOAD, 8).measure();
+        server.requests = 0;
+        server.time.advance(AdaptiveLimit.TICK_MS);
+        assertThat(server.throttle.cpu().limit()).isEqualTo(0.8);
+
+        server.hasClients = false;
+        assertThat(server.measure().cpus(LOAD)).isEqualTo(8);
+    }
+
+    @Test
     void anOperatorCanFavorLoads() {
         Server tolerant = new Server(8, Map.of("replication.transfer_throttle_read_p99_percent", "2000"));
         Server floored = new Server(8, Map.of("replication.transfer_throttle_floor_bytes_per_second", "64M"));
 
         assertThat(tolerant.run(LOAD, 8).measure().cpus(LOAD)).isCloseTo(7, withinPercentage(2));
-        assertThat(floored.run(LOAD, 8).measure().cpus(LOAD)).isCloseTo(4, withinPercentage(2));
+        assertThat(floored.run(LOAD, 8)
+                        .run(APP_CHECKPOINT, 2)
+                        .run(SCAN, 2)
+                        .run(SCRUB, 1)
+                        .measure()
+                        .cpus(LOAD))
+                .isCloseTo(4, withinPercentage(2));
     }
 
     @Test

@@ -65,6 +65,15 @@ class ScrubTest {
     }
 
     @Test
+    void aScrubWaitsForTheCpuBudgetWithoutFailing() {
+        node.processors.msPerSlice = 10_000;
+        assertThat(scrub()).isEqualTo(State.RUNNING);
+
+        node.time.advance(500_000);
+        assertThat(state()).isEqualTo(State.INTACT);
+    }
+
+    @Test
     void anUnfinishedScrubResumesAfterTheLastVerifiedFile() throws IOException {
         new ScrubProgress(0, node.time.wallMs(), 1).write(node.files, REPLICA.resolve("scrub.json"));
         node.throttleWaitMs = 50;

@@ -25,13 +25,13 @@ final class EntityFilterWriter {
     private boolean isAbandoned;
 
     /** Starts with the filter of a file that is being patched. Reads its rows if it has none, or if earlier patches have overfilled it. */
-    void inherit(FileSystem.File file) throws IOException, UnsupportedTableLayoutException {
+    void inherit(FileSystem.File file, Runnable betweenBlocks) throws IOException, UnsupportedTableLayoutException {
         StoredEntityFilter.read(file).ifPresent(filter -> segments.addAll(filter.segments()));
         if (segments.isEmpty()
                 || EntityBloom.areOverfilled(
                         segments.stream().map(EntitySegment::bloom).toList())) {
             segments.clear();
-            StoredEntityFilter.allEntitiesMatch(file, () -> {}, entity -> {
+            StoredEntityFilter.allEntitiesMatch(file, betweenBlocks, entity -> {
                 add(entity, 0, entity.length);
                 return !isAbandoned;
             });

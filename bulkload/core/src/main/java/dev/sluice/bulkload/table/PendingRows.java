@@ -1,6 +1,7 @@
 package dev.sluice.bulkload.table;
 
 import dev.sluice.bulkload.rows.SliceCursor;
+import dev.sluice.bulkload.work.PacedSignal;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import java.io.IOException;
@@ -28,6 +29,11 @@ public final class PendingRows {
     public void advance() throws IOException, StoppedException {
         stop.throwIfStopped();
         hasRow = cursor.next();
+    }
+
+    /** Lets the CPU budget delay work that consumes no change. */
+    void pause() {
+        PacedSignal.pause(stop);
     }
 
     /** Compares the row's key with the start of an array. The end of the changes follows every key. */

@@ -64,7 +64,7 @@ public final class TablePatcher {
         summary.keyBytes = properties.getRawKeySize();
         summary.valueBytes = properties.getRawValueSize();
         summary.deletesEntities = properties.getUserCollectedProperties().containsKey(Tombstone.ENTITIES_PROPERTY);
-        summary.entities.inherit(file);
+        summary.entities.inherit(file, changes::pause);
         summary.firstExpiry = TableMetadata.firstExpiry(file);
         require(summary.firstExpiry != TableMetadata.UNKNOWN_EXPIRY, "the file does not record its first expiry");
     }
@@ -89,6 +89,7 @@ public final class TablePatcher {
         IndexReader places = new IndexReader(source);
         byte[] previous = {};
         while (places.next()) {
+            changes.pause();
             byte[] bound = places.key();
             require(Arrays.compareUnsigned(previous, bound) < 0, "the index is not sorted");
             previous = bound;

@@ -173,7 +173,6 @@ final class FileDownload {
     private boolean hashLinked(FileSystem.File linked) throws StoppedException, IOException {
         resetHashes();
         hash(linked, file.size(), bytes -> {
-            slot.pass(stop);
             downloader.throttle.acquire(bytes, stop, meter::reportIfDue);
             meter.onFetched(file, bytes);
         });
@@ -335,6 +334,7 @@ final class FileDownload {
             long position = 0;
             while (position < end) {
                 stop.throwIfStopped();
+                slot.pass(stop);
                 int wanted = (int) Math.min(Math.min(buffer.length, READ_BYTES), end - position);
                 listener.beforeRead(wanted);
                 int read = from.read(ByteBuffer.wrap(buffer, 0, wanted), position);

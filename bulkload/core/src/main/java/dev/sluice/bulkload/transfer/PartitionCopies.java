@@ -7,6 +7,7 @@ import dev.sluice.bulkload.store.BlockStoreException;
 import dev.sluice.bulkload.store.FileSetSource;
 import dev.sluice.bulkload.store.PartitionSource;
 import dev.sluice.bulkload.store.RetryingStore;
+import dev.sluice.bulkload.work.PacedSignal;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.file.DiskSpaceReservations;
@@ -83,7 +84,10 @@ public final class PartitionCopies implements AutoCloseable {
         Download download = downloader.start(
                 new PartitionSource(RetryingStore.withoutRetries(source.store()), path),
                 manifest,
-                copies,
+                Relay.NONE,
+                new StagedCopy(files, manifest, copies),
+                false,
+                ofDownload -> PacedSignal.pause(stop),
                 progress -> onDone.accept(progress.bytesDone()));
         DownloadOutcome outcome;
         try (StopSignal.Registration ignored = stop.onStop(download::stop)) {

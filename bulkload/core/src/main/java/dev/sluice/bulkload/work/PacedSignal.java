@@ -11,4 +11,9 @@ public final class PacedSignal {
     public static StopSignal of(StopSignal signal, Runnable pause) {
         return signal.pausingWith(pause);
     }
+
+    /** Runs the signal's pause, if it has one, at a point where the work cannot be stopped. */
+    public static void pause(StopSignal signal) {
+        signal.pause();
+    }
 }

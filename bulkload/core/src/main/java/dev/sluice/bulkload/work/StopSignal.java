@@ -27,6 +27,10 @@ public final class StopSignal {
         return new StopSignal(stopped, listeners, other);
     }
 
+    void pause() {
+        pause.run();
+    }
+
     /** Requests cancellation, and runs the registered listeners in the calling thread. */
     public void stop() {
         List<Runnable> toRun;

@@ -20,6 +20,7 @@ import dev.sluice.bulkload.store.Patience;
 import dev.sluice.bulkload.store.testing.InMemoryBlockStore;
 import dev.sluice.bulkload.store.testing.StoreFault;
 import dev.sluice.bulkload.transfer.PartitionCopies;
+import dev.sluice.bulkload.work.PacedSignal;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.write.BuildProgressTracker;
 import dev.sluice.bulkload.write.FileSetBuilder;
@@ -37,6 +38,8 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -98,6 +101,19 @@ class FileSetResharderTest {
                         + result.readManifest(info, 1).rows().orElseThrow())
                 .isEqualTo(rows.size());
         assertThat(directory.resolve("copies")).isEmptyDirectory();
+    }
+
+    @Test
+    void theThreadsThatCopyRemoteFilesPauseWithTheirCaller() throws Exception {
+        FileSetSource source = build(rows(100), 1, new InMemoryBlockStore());
+        Set<Thread> paused = ConcurrentHashMap.newKeySet();
+        try (PartitionCopies copies = copies(source)) {
+            copies.fetch(
+                    0,
+                    source.readManifest(source.readInfo(), 0),
+                    PacedSignal.of(new StopSignal(), () -> paused.add(Thread.currentThread())));
+        }
+        assertThat(paused).anyMatch(thread -> !thread.equals(Thread.currentThread()));
     }
 
     @Test

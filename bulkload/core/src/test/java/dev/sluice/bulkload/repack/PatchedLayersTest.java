@@ -14,6 +14,7 @@ import dev.sluice.bulkload.sst.SstOptions;
 import dev.sluice.bulkload.sst.SstWriter;
 import dev.sluice.bulkload.table.StoredEntityFilter;
 import dev.sluice.bulkload.table.TableMetadata;
+import dev.sluice.bulkload.work.PacedSignal;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.data.StoredValue;
@@ -51,6 +52,7 @@ final class PatchedLayersTest {
     private final NavigableMap<byte[], byte[]> model = new TreeMap<>(Arrays::compareUnsigned);
     private final NavigableMap<byte[], byte[]> changes = new TreeMap<>(Arrays::compareUnsigned);
     private int layers;
+    private int pauses;
 
     @TempDir
     private Path directory;
@@ -98,6 +100,15 @@ final class PatchedLayersTest {
         StoredEntityFilter filter = StoredEntityFilter.read(patched).orElseThrow();
         assertThat(filter.segments()).hasSize(3);
         assertThat(model.keySet()).allMatch(key -> filter.covers(key, key.length));
+    }
+
+    @Test
+    void theCpuBudgetCanDelayTheCopyOfEachUnchangedBlock() throws Exception {
+        IntStream.range(0, 1_000).forEach(entity -> put(entity, 20));
+        List<Path> layer = writeChanges(SstOptions.Compression.ZSTD);
+        IntStream.range(0, 20).forEach(entity -> put(50 * entity, 1));
+
+        assertThat(assertRows(patch(layer, FILE_BYTES))).isLessThanOrEqualTo(pauses);
     }
 
     /** An uncached read costs one block, so reads stay as cheap as after a full load. */
@@ -200,7 +211,7 @@ final class PatchedLayersTest {
     private List<Path> patch(List<Path> layer, long targetBytes) throws Exception {
         LayerPatcher patcher = new LayerPatcher(new LocalFileSystem(), newPaths(), targetBytes, bytes -> {});
         try (LayerMerge rows = new LayerMerge(List.of(writeChanges(SstOptions.Compression.ZSTD)))) {
-            List<Path> result = patcher.apply(layer, rows, new StopSignal());
+            List<Path> result = patcher.apply(layer, rows, PacedSignal.of(new StopSignal(), () -> pauses++));
             assertThat(patcher.rows()).isEqualTo(model.size());
             return result;
         }
