@@ -15,13 +15,16 @@ import java.util.function.IntFunction;
  * resumed: an urgent load would otherwise queue behind all partitions of a large one. Idle threads end.
  */
 final class LoadWorkers implements IntFunction<Executor> {
+    /** For staging that clients or redundancy wait for. It must not queue behind loads that wait for the CPU budget. */
+    static final int AWAITED_PRIORITY = LoadPlan.PRIORITY_MAX + 1;
+
     private static final long IDLE_SECONDS = 10;
 
     private final List<ThreadPoolExecutor> pools = new ArrayList<>();
 
     LoadWorkers(int threads) {
         LoadThreads factory = new LoadThreads("load-");
-        for (int priority = Prefetch.PRIORITY; priority <= LoadPlan.PRIORITY_MAX; priority++) {
+        for (int priority = Prefetch.PRIORITY; priority <= AWAITED_PRIORITY; priority++) {
             ThreadPoolExecutor pool = new ThreadPoolExecutor(
                     threads, threads, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), factory);
             pool.allowCoreThreadTimeOut(true);

@@ -178,14 +178,20 @@ final class MemberDriver implements ReplicaLoads {
         }
     }
 
-    private boolean isRestore() {
+    /** Clients or redundancy wait for the files in a restore, and once the publish is decided. */
+    private boolean isAwaited(LoadOrder order) {
         var app = target.view().app();
-        return app != null && RestoreEnvs.isInProgress(app.getEnvs());
+        return order.isToPublish() || (app != null && RestoreEnvs.isInProgress(app.getEnvs()));
     }
 
     private void order(LoadOrder wanted) {
-        if (work != null && !closed) {
-            work.onOrder(wanted, isRestore());
+        if (!closed && isAwaited(wanted)) {
+            if (slot.isWaitingBelow(LoadWorkers.AWAITED_PRIORITY)) {
+                requestSlot(wanted);
+            }
+            if (work != null) {
+                work.onAwaited();
+            }
         }
         applyOutcome(load.onOrder(wanted.forMember(target.self()), target), "order: " + wanted.goalName());
     }
@@ -269,11 +275,7 @@ final class MemberDriver implements ReplicaLoads {
 
     private void perform(MemberEffect effect) {
         if (effect instanceof MemberEffect.RequestSlot request) {
-            slot.request(
-                    request.order().priority(),
-                    () -> applyOutcome(load.onWork(MemberState::onSlot), "download slot acquired"),
-                    () -> applyOutcome(load.onWork(MemberState::onYield), "yielding to a higher priority"),
-                    progressReporter::reportIfObstacleChanged);
+            requestSlot(request.order());
         } else if (effect instanceof MemberEffect.ReleaseSlot) {
             slot.release();
         } else if (effect instanceof MemberEffect.Fetch fetch) {
@@ -309,6 +311,14 @@ final class MemberDriver implements ReplicaLoads {
         }
     }
 
+    private void requestSlot(LoadOrder order) {
+        slot.request(
+                isAwaited(order) ? LoadWorkers.AWAITED_PRIORITY : order.priority(),
+                () -> applyOutcome(load.onWork(MemberState::onSlot), "download slot acquired"),
+                () -> applyOutcome(load.onWork(MemberState::onYield), "yielding to a higher priority"),
+                progressReporter::reportIfObstacleChanged);
+    }
+
     private StagingAttempt begin(LoadOrder order, long attempt, boolean verifies, Relay relay) {
         var app = target.view().app();
         StagingAttempt created = new StagingAttempt(
@@ -322,7 +332,9 @@ final class MemberDriver implements ReplicaLoads {
                 staged -> target.engine().findBehindConflict(staged),
                 relay);
         work = created;
-        created.onOrder(order, isRestore());
+        if (isAwaited(order)) {
+            created.onAwaited();
+        }
         progressReporter.watchCpuBudget(created);
         return created;
     }

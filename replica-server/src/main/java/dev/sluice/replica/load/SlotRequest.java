@@ -18,6 +18,7 @@ final class SlotRequest {
     /** Incremented on every request and release, so that a late grant is recognized as stale. */
     private long number;
 
+    private int priority;
     private boolean hasYielded;
 
     SlotRequest(TransferSlots slots, EventLoop loop, int appId, String requester) {
@@ -35,6 +36,7 @@ final class SlotRequest {
      */
     void request(int priority, Runnable onGranted, Runnable onYield, Runnable onWaiting) {
         release();
+        this.priority = priority;
         ticket = slots.acquire(appId, requester, priority, hasYielded, whileCurrent(onGranted), whileCurrent(() -> {
             hasYielded = true;
             onYield.run();
@@ -85,6 +87,10 @@ final class SlotRequest {
             var unused = workEnded.whenComplete((nothing, failure) -> held.release());
         }
         release();
+    }
+
+    boolean isWaitingBelow(int other) {
+        return priority < other && isWaiting(number);
     }
 
     private boolean isWaiting(long request) {

@@ -39,6 +39,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -68,6 +69,9 @@ final class StagingAttempt {
     private final Pacer pacer;
     private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
     private final AtomicBoolean isEnding = new AtomicBoolean();
+    /** Moves a queued verification ahead of other loads. Confined to the replica's event loop. */
+    private Runnable overtake = () -> {};
+
     private volatile boolean begun;
     private volatile @Nullable SourceException abortedBy;
     private volatile Supplier<Optional<String>> retriedError = Optional::empty;
@@ -112,10 +116,11 @@ final class StagingAttempt {
         this.pacer = node.newPacer(stop);
     }
 
-    /** Leaves the CPU budget once clients or redundancy wait for the files: in a restore, and when the publish is decided. */
-    void onOrder(LoadOrder newest, boolean isRestore) {
-        if (isRestore || newest.isToPublish()) {
+    /** Leaves the CPU budget, because clients or redundancy now wait for the files. */
+    void onAwaited() {
+        if (!pacer.isExempt()) {
             pacer.exempt();
+            overtake.run();
         }
     }
 
@@ -192,7 +197,7 @@ final class StagingAttempt {
     }
 
     void startVerify(Consumer<StagedSet> onStaged) {
-        start(node.workers(order.priority()), () -> {
+        Job job = () -> {
             StagingDirectory directory = disk.staging(order.loadId());
             Optional<Manifest> manifest = directory.findManifest();
             if (manifest.isEmpty() || !manifest.get().digest().equals(order.manifestDigest())) {
@@ -231,7 +236,14 @@ final class StagingAttempt {
             node.faults().reached(STAGED);
             onStaged.accept(staged);
             end(listener::onDone);
-        });
+        };
+        Executor awaited = node.workers(LoadWorkers.AWAITED_PRIORITY);
+        BooleanSupplier withdraw = start(pacer.isExempt() ? awaited : node.workers(order.priority()), job);
+        overtake = () -> {
+            if (withdraw.getAsBoolean()) {
+                start(awaited, job);
+            }
+        };
     }
 
     /** Omits the files that passed the full checks when they were prefetched or cached. Mode behind needs the key ranges of all files. */
@@ -343,13 +355,27 @@ final class StagingAttempt {
         void run() throws SourceException, StoppedException, IOException;
     }
 
-    /** Runs the job on the executor. A failure to start a thread is handled like a failure of the job. */
-    private void start(Executor threads, Job job) {
+    /**
+     * Queues the job. A stop does not wait for its turn, and a failure to start a thread is handled like a failure of the job.
+     *
+     * @return withdraws the job, and tells whether it was still queued
+     */
+    private BooleanSupplier start(Executor threads, Job job) {
+        AtomicBoolean isQueued = new AtomicBoolean(true);
+        BooleanSupplier dequeue = () -> isQueued.getAndSet(false) && !isEnding.get();
+        var unused = stop.onStop(() -> {
+            if (dequeue.getAsBoolean()) {
+                endStopped();
+            }
+        });
         run(() -> threads.execute(() -> {
-            node.onWorkStarted(order.loadId());
-            begun = true;
-            run(job);
+            if (dequeue.getAsBoolean()) {
+                node.onWorkStarted(order.loadId());
+                begun = true;
+                run(job);
+            }
         }));
+        return dequeue;
     }
 
     private void run(Job job) {

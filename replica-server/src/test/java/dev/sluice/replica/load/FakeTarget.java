@@ -11,6 +11,7 @@ import dev.sluice.replica.engine.EngineStaging;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.replication.Configuration;
 import dev.sluice.replica.replication.RoleName;
+import dev.sluice.wire.internal.AppDescription;
 import dev.sluice.wire.internal.GroupLoadReply;
 import dev.sluice.wire.internal.GroupLoadRequest;
 import dev.sluice.wire.internal.LoadPartReply;
@@ -34,6 +35,10 @@ final class FakeTarget implements LoadTarget, EngineStaging {
     boolean hasAppliedPin = true;
     Predicate<LongConsumer> stageStep = reserve -> false;
     final List<String> engineCalls = new ArrayList<>();
+
+    @Nullable
+    AppDescription app;
+
     long awaited;
     boolean isEngineClosed;
     long published;
@@ -104,7 +109,7 @@ final class FakeTarget implements LoadTarget, EngineStaging {
         boolean isPrimary = role == RoleName.PRIMARY;
         Configuration configuration =
                 new Configuration(new Ballot(3), isPrimary ? self : null, List.of(), List.of(), 1);
-        return new ReplicaView(role, isPrimary, configuration, null);
+        return new ReplicaView(role, isPrimary, configuration, app);
     }
 
     @Override

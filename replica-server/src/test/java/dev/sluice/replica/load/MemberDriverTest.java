@@ -8,6 +8,7 @@ import dev.sluice.bulkload.fileset.Manifest;
 import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.fileset.SstFileName;
 import dev.sluice.bulkload.load.LoadError;
+import dev.sluice.bulkload.load.LoadPlan;
 import dev.sluice.bulkload.load.group.GroupOrder;
 import dev.sluice.bulkload.load.member.MemberReport;
 import dev.sluice.bulkload.load.wire.LoadWire;
@@ -17,6 +18,7 @@ import dev.sluice.bulkload.transfer.DownloadOptions;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.config.Config;
+import dev.sluice.common.data.RestoreEnvs;
 import dev.sluice.common.fault.FaultPoints;
 import dev.sluice.common.file.DiskSpaceReservations;
 import dev.sluice.common.file.FileSystem;
@@ -29,6 +31,7 @@ import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.replication.RoleName;
 import dev.sluice.replica.throttle.NodeThrottle;
 import dev.sluice.wire.bulkload.LoadMode;
+import dev.sluice.wire.internal.AppDescription;
 import dev.sluice.wire.internal.GroupLoadRequest;
 import dev.sluice.wire.internal.LoadDirective;
 import dev.sluice.wire.internal.LoadGoal;
@@ -539,6 +542,30 @@ final class MemberDriverTest {
                             .setGoal(LoadGoal.DOWNLOAD)
                             .setPriority(3)));
             assertThat(node.slots().waiting()).containsExactly("1.0@" + SELF, "another");
+            loads.close();
+        }
+    }
+
+    @Test
+    void restoresAndLearnersOfADecidedPublishOvertakeAllLoads() {
+        target.role = RoleName.LEARNER;
+        Config config = Config.of(
+                ReplicaOptions.schema(), Map.of("replication.max_concurrent_bulk_load_downloading_count", "0"));
+        try (BlockStores stores = new BlockStores(List.of())) {
+            NodeLoads node = node(stores, config, neverRuns -> {});
+            node.slots().acquire(2, "urgent", LoadPlan.PRIORITY_MAX, () -> {});
+            MemberDriver loads = new MemberDriver(target, node);
+            loads.onGroupLoad(groupOrder(1, toPublish(4).setGoal(LoadGoal.DOWNLOAD)));
+            assertThat(node.slots().waiting()).containsExactly("urgent", "1.0@" + SELF);
+
+            loads.onGroupLoad(groupOrder(2, toPublish(4)));
+            FakeTarget restored = new FakeTarget(time, new HostPort("restored", 1), DIRECTORY);
+            restored.role = RoleName.SECONDARY;
+            restored.app = new AppDescription().setEnvs(Map.of(RestoreEnvs.UNDER_WAY, "true"));
+            new MemberDriver(restored, node)
+                    .onGroupLoad(groupOrder(1, toPublish(5).setGoal(LoadGoal.DOWNLOAD)));
+            loads.onGroupLoad(groupOrder(3, toPublish(4)));
+            assertThat(node.slots().waiting()).containsExactly("1.0@" + SELF, "1.0@restored:1", "urgent");
             loads.close();
         }
     }

@@ -75,8 +75,7 @@ final class StagingAttemptTest {
 
     private final ConcurrentLinkedQueue<String> heard = new ConcurrentLinkedQueue<>();
     private NodeThrottle throttle = new NodeThrottle(Config.of(ReplicaOptions.schema()), new SystemClock());
-    private LoadGoal goal = LoadGoal.DOWNLOAD;
-    private boolean isRestore;
+    private boolean isAwaited;
 
     /** B.1: deleting the replica's directory must wait until the work has stopped writing, not just been asked to stop. */
     @Test
@@ -183,21 +182,14 @@ final class StagingAttemptTest {
 
     @ParameterizedTest
     @CsvSource({
-        "nightly load, DOWNLOAD, false, 16M, true,  true",
-        "own floor,    DOWNLOAD, false, 4M,  false, true",
-        "restore,      DOWNLOAD, true,  16M, false, false",
-        "late member,  PUBLISH,  false, 16M, false, false"
+        "nightly load, false, 16M, true,  true",
+        "own floor,    false, 4M,  false, true",
+        "restore,      true,  16M, false, false"
     })
     void onlyWorkThatCanWaitWaitsForTheCpuBudget(
-            String name,
-            LoadGoal goal,
-            boolean isRestore,
-            String floor,
-            boolean downloadWaits,
-            boolean verificationWaits)
+            String name, boolean isAwaited, String floor, boolean downloadWaits, boolean verificationWaits)
             throws Exception {
-        this.goal = goal;
-        this.isRestore = isRestore;
+        this.isAwaited = isAwaited;
         VirtualTime time = new VirtualTime();
         SlowProcessors processors = new SlowProcessors();
         throttle = new NodeThrottle(
@@ -219,6 +211,34 @@ final class StagingAttemptTest {
             assertThat(processors.hasSlept.get()).as(name).isEqualTo(verificationWaits);
             assertThat(verification.lacksCpu()).as(name).isEqualTo(verificationWaits);
             assertThat(heard).containsExactly("done", "done");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"canceled, stopped", "awaited from the start, done", "awaited later, done"})
+    void aVerificationDoesNotQueueBehindThrottledLoadsIfItIs(String event, String result) throws Exception {
+        LocalFileSystem files = new LocalFileSystem();
+        Manifest manifest = storeManifest(List.of(storeRow("0.sst")));
+        CountDownLatch budget = new CountDownLatch(1);
+        try (BlockStores stores = new BlockStores(List.of(BlockService.of("local", "local_service", "")));
+                NodeLoads node = new NodeLoads(world(files, stores))) {
+            end(work(node, files, target, manifest), attempt -> attempt.startFetch(NOT_PREFETCHED, SlotGate.OPEN));
+            for (int i = 0; i < TransferSizing.ofProcess().loadWorkers(); i++) {
+                node.workers(LoadPlan.PRIORITY_MAX).execute(() -> awaitQuietly(budget));
+            }
+            isAwaited = event.equals("awaited from the start");
+            StagingAttempt queued = work(node, files, target, manifest);
+            queued.startVerify(staged -> {});
+            if (event.equals("canceled")) {
+                queued.stop();
+            } else {
+                queued.onAwaited();
+            }
+
+            queued.ended().get(30, TimeUnit.SECONDS);
+            assertThat(heard).containsExactly("done", result);
+        } finally {
+            budget.countDown();
         }
     }
 
@@ -306,7 +326,7 @@ final class StagingAttemptTest {
     private StagingAttempt work(NodeLoads node, FileSystem files, Path directory, Manifest manifest) {
         LoadOrder order = new LoadOrder(
                 7,
-                goal,
+                LoadGoal.DOWNLOAD,
                 "local",
                 source.toString(),
                 manifest.digest(),
@@ -329,7 +349,9 @@ final class StagingAttemptTest {
                 new Listener(),
                 staged -> Optional.empty(),
                 Relay.NONE);
-        attempt.onOrder(order, isRestore);
+        if (isAwaited) {
+            attempt.onAwaited();
+        }
         return attempt;
     }
 
