@@ -70,7 +70,7 @@ final class MemberDriver implements ReplicaLoads {
                 node.slots(), target.loop(), target.gpid().appId(), target.gpid() + "@" + target.self());
         this.prefetcher = new Prefetcher(target, node, files.disk());
         this.load = MemberLoad.begin(files.find(), target);
-        this.staging = new PublishStaging(target, node, this::stagedFiles, this::reportNow);
+        this.staging = new PublishStaging(target, node, this::priorityOf, this::stagedFiles, this::reportNow);
         this.priority = new SwitchPriority(node.switches(), target.loop());
         this.progressReporter = new LoadProgressReporter(
                 target, node, group, priority, () -> load, staging::amend, slot::ahead, this::failIfNodeBlocksLoad);
@@ -184,8 +184,12 @@ final class MemberDriver implements ReplicaLoads {
         return order.isToPublish() || (app != null && RestoreEnvs.isInProgress(app.getEnvs()));
     }
 
+    private int priorityOf(LoadOrder order) {
+        return isAwaited(order) ? LoadWorkers.AWAITED_PRIORITY : order.priority();
+    }
+
     private void order(LoadOrder wanted) {
-        if (!closed && isAwaited(wanted)) {
+        if (!closed && wanted.loadId() == load.state().loadId() && isAwaited(wanted)) {
             if (slot.isWaitingBelow(LoadWorkers.AWAITED_PRIORITY)) {
                 requestSlot(wanted);
             }
@@ -313,7 +317,7 @@ final class MemberDriver implements ReplicaLoads {
 
     private void requestSlot(LoadOrder order) {
         slot.request(
-                isAwaited(order) ? LoadWorkers.AWAITED_PRIORITY : order.priority(),
+                priorityOf(order),
                 () -> applyOutcome(load.onWork(MemberState::onSlot), "download slot acquired"),
                 () -> applyOutcome(load.onWork(MemberState::onYield), "yielding to a higher priority"),
                 progressReporter::reportIfObstacleChanged);

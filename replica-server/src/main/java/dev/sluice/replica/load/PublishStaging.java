@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,6 +38,7 @@ final class PublishStaging {
 
     private final LoadTarget target;
     private final NodeLoads node;
+    private final ToIntFunction<LoadOrder> priority;
     private final Function<Publish, List<Path>> stagedFiles;
     private final Runnable onReportChanged;
     private final Path claimHolder;
@@ -45,9 +47,14 @@ final class PublishStaging {
     private CompletableFuture<?> ended = CompletableFuture.completedFuture(null);
 
     PublishStaging(
-            LoadTarget target, NodeLoads node, Function<Publish, List<Path>> stagedFiles, Runnable onReportChanged) {
+            LoadTarget target,
+            NodeLoads node,
+            ToIntFunction<LoadOrder> priority,
+            Function<Publish, List<Path>> stagedFiles,
+            Runnable onReportChanged) {
         this.target = target;
         this.node = node;
+        this.priority = priority;
         this.stagedFiles = stagedFiles;
         this.onReportChanged = onReportChanged;
         claimHolder = target.loadDirectory().resolve("kept-writes");
@@ -153,7 +160,7 @@ final class PublishStaging {
             step = next;
             ended = next.done;
             try {
-                node.workers(order.priority()).execute(next);
+                node.workers(priority.applyAsInt(order)).execute(next);
             } catch (Error e) {
                 // For example, there is no memory for a new thread.
                 cancelWaitingStep();

@@ -556,6 +556,7 @@ final class MemberDriverTest {
             node.slots().acquire(2, "urgent", LoadPlan.PRIORITY_MAX, () -> {});
             MemberDriver loads = new MemberDriver(target, node);
             loads.onGroupLoad(groupOrder(1, toPublish(4).setGoal(LoadGoal.DOWNLOAD)));
+            loads.onGroupLoad(groupOrder(1, toPublish(3)));
             assertThat(node.slots().waiting()).containsExactly("urgent", "1.0@" + SELF);
 
             loads.onGroupLoad(groupOrder(2, toPublish(4)));
