@@ -68,9 +68,17 @@ public record PartitionLoad(
         return oneIsEnough ? verifierAmong(members) : null;
     }
 
-    /** Prefers a secondary, to leave the primary's CPU for serving requests. There must be a member. */
+    /**
+     * Prefers a secondary, to leave the primary's CPU for serving requests. It is the primary's predecessor in the circle of addresses, so
+     * that no address gets more of the work: the busiest server's CPU budget decides how long a load takes.
+     *
+     * @param members the primary, and then the secondaries by address; not empty
+     */
     public static HostPort verifierAmong(List<HostPort> members) {
-        return members.get(members.size() - 1);
+        return members.stream()
+                .filter(member -> member.compareTo(members.get(0)) < 0)
+                .max(HostPort::compareTo)
+                .orElse(members.get(members.size() - 1));
     }
 
     /** Whether the full checks have already run, so that a later member only needs to compare checksums. */
