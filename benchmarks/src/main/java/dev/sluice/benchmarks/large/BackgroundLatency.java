@@ -36,14 +36,13 @@ record BackgroundLatency(Workbench bench, RealisticTable data, int rounds) {
                 rounds));
         List<LoadTimeline> loads = Objects.requireNonNull(ours.get(REPLACE));
         LoadTimeline theirs = measureKvrocks();
-        bench.report(
-                median(loads, LoadTimeline::loadSeconds).loadSeconds() / theirs.loadSeconds(),
-                "duration of the replace ÷ Kvrocks");
+        LoadTimeline ofMedianDuration = median(loads, LoadTimeline::loadSeconds);
+        bench.report(ofMedianDuration.loadSeconds() / theirs.loadSeconds(), "duration of the replace ÷ Kvrocks");
         LoadTimeline typical = median(loads, BackgroundLatency::slowdown);
         bench.report(
                 typical.during().p99Ms() / theirs.during().p99Ms(),
                 "single reads during a load: gateway's p99 ÷ Kvrocks");
-        plot(List.of(typical, theirs));
+        plot(List.of(ofMedianDuration, theirs));
     }
 
     private Map<String, List<LoadTimeline>> measureSluice() throws IOException, StoppedException {
