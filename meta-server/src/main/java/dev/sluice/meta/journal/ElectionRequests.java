@@ -1,12 +1,15 @@
 package dev.sluice.meta.journal;
 
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionReplyProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.server.RaftServerRpc;
@@ -15,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends the requests that ask a successor to start an election. It works around two faults in the leadership transfer of Ratis 3.3.0:
+ * Sends the requests for votes, and those that ask a successor to start an election. The latter have two faults in Ratis 3.3.0:
  *
  * <ul>
  *   <li>These requests all have call id 0, so a second one to the same member fails while the first waits for its reply.
@@ -50,10 +53,28 @@ final class ElectionRequests implements InvocationHandler {
         if (arguments != null && arguments[0] instanceof StartLeaderElectionRequestProto request) {
             return send(request);
         }
+        if (arguments != null && arguments[0] instanceof RequestVoteRequestProto request) {
+            return askForVote(request);
+        }
         try {
             return method.invoke(transport, arguments);
         } catch (InvocationTargetException e) {
             throw e.getTargetException();
+        }
+    }
+
+    /**
+     * Followers send each other nothing between elections, so the connection may date from before the voter's last restart. The transport
+     * reconnects only after a failure, which would lose the election. A voter gives one candidate its vote any number of times.
+     */
+    private RequestVoteReplyProto askForVote(RequestVoteRequestProto request) throws IOException {
+        try {
+            return transport.requestVote(request);
+        } catch (InterruptedIOException e) {
+            throw e;
+        } catch (IOException e) {
+            LOG.debug("Repeating a request for a vote", e);
+            return transport.requestVote(request);
         }
     }
 

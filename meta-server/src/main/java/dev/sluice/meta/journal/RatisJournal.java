@@ -109,6 +109,7 @@ public final class RatisJournal implements Journal {
     public void start(JournalListener listener) {
         WhileOpen heard = new WhileOpen(listener);
         JournalStateMachine machine = new JournalStateMachine(heard, images);
+        ElectionTimer elections;
         try {
             new ImageStorage(images).cleanUpAfterCrash();
             images.open();
@@ -130,13 +131,15 @@ public final class RatisJournal implements Journal {
             members.open(built, self, followers);
             built.start();
             division = built.getDivision(members.group()).getInfo();
+            elections = ElectionTimer.of(built.getDivision(members.group()), options.electionTimeoutMs());
             requireNoGapAfterImage(built);
             isStarted = true;
         } catch (IOException e) {
             throw new UncheckedIOException("the journal in " + options.directory() + " cannot be started", e);
         }
         long everyMs = Math.max(10, options.leaseMs() / RENEWALS_PER_LEASE);
-        var unused = watch.scheduleWithFixedDelay(() -> watch(heard, everyMs), 0, everyMs, TimeUnit.MILLISECONDS);
+        var unused =
+                watch.scheduleWithFixedDelay(() -> watch(heard, elections, everyMs), 0, everyMs, TimeUnit.MILLISECONDS);
         unused = watch.scheduleWithFixedDelay(
                 this::logDiskProblem, PROBE_INTERVAL_MS, PROBE_INTERVAL_MS, TimeUnit.MILLISECONDS);
     }
@@ -298,11 +301,12 @@ public final class RatisJournal implements Journal {
         return JournalCheck.moveAside(options, images);
     }
 
-    private void watch(JournalListener listener, long everyMs) {
+    private void watch(JournalListener listener, ElectionTimer elections, long everyMs) {
         try {
             followers.triggerHeartbeats();
             followers.checkJoinsSilentFor(options.joinSilentMsMax());
             requireOpen();
+            elections.check(everyMs);
             checkDisk(everyMs);
             cluster.storeIfChanged();
         } catch (IOException | RuntimeException | Error e) {

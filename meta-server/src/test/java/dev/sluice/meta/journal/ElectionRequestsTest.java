@@ -6,11 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.net.ConnectException;
+import java.nio.channels.ClosedChannelException;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcReplyProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionReplyProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.server.RaftServerRpc;
@@ -63,6 +66,26 @@ class ElectionRequestsTest {
     }
 
     @Test
+    void aVoterThatHasRestartedIsAskedOverANewConnection() throws IOException {
+        inFlight = () -> {
+            inFlight = () -> {};
+            throw new ClosedChannelException();
+        };
+
+        assertThat(rpc.requestVote(RequestVoteRequestProto.getDefaultInstance()))
+                .isNotNull();
+    }
+
+    @Test
+    void aDeadVoterIsAskedOnlyTwice() {
+        inFlight = ElectionRequestsTest::refuseConnection;
+
+        assertThatThrownBy(() -> rpc.requestVote(RequestVoteRequestProto.getDefaultInstance()))
+                .isInstanceOf(ConnectException.class);
+        assertThat(sent).hasSize(2);
+    }
+
+    @Test
     void otherRequestsKeepTheirErrors() {
         inFlight = ElectionRequestsTest::refuseConnection;
 
@@ -74,7 +97,12 @@ class ElectionRequestsTest {
         throw new ConnectException("Connection refused");
     }
 
-    private StartLeaderElectionReplyProto transmit(Object request) throws IOException {
+    private Object transmit(Object request) throws IOException {
+        if (request instanceof RequestVoteRequestProto) {
+            sent.add("vote");
+            inFlight.run();
+            return RequestVoteReplyProto.getDefaultInstance();
+        }
         if (request instanceof StartLeaderElectionRequestProto election) {
             sent.add(election.getServerRequest().getReplyId().toStringUtf8());
         }

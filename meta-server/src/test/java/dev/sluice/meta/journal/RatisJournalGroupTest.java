@@ -1,6 +1,7 @@
 package dev.sluice.meta.journal;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.common.HostPort;
@@ -140,6 +141,21 @@ class RatisJournalGroupTest extends JournalGroupContract {
         journals.get(leader).close();
 
         until(() -> survivor.findLeader().isEmpty());
+    }
+
+    @Test
+    void anIsolatedFollowerDoesNotRaiseTheTerm() {
+        start();
+        int isolated = (awaitLeader() + 1) % 3;
+        RatisJournal follower = (RatisJournal) journals.get(isolated);
+        until(() -> follower.findLeader().isPresent());
+        long term = follower.members().term();
+
+        cutOff(isolated);
+        until(() -> follower.findLeader().isEmpty());
+        pass(ELECTION_MS);
+
+        assertThat(follower.members().term()).isEqualTo(term);
     }
 
     @AfterEach
