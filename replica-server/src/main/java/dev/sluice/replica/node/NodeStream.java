@@ -63,8 +63,10 @@ public final class NodeStream implements AutoCloseable {
 
     /** The warning is repeated about once a minute, because its cause can change. */
     private static final int FAILURES_PER_WARNING = 60;
-    /** Retry faster while the lease is valid, to find a leader before it expires. */
-    private static final long RETRY_MS_MAX_LEASED = 200;
+    /** Retries are faster while an election is likely to end soon, because clients fail once the lease has expired. */
+    private static final long URGENT_RETRY_MS_MAX = 200;
+    /** How long retries stay urgent after the lease has expired. It covers several split votes. */
+    private static final long URGENT_MS = 10_000;
 
     /** The registration timeout. It starts short after the leader has gone silent, since another may be elected, and then doubles. */
     private static final Backoff WELCOME = new Backoff(300, 3_000);
@@ -333,7 +335,7 @@ public final class NodeStream implements AutoCloseable {
         if (closed) {
             return;
         }
-        if (retryMs >= RETRY.maxMs() && failuresAtMaxDelay++ % FAILURES_PER_WARNING == 0) {
+        if (!lease.isValid() && retryMs >= RETRY.maxMs() && failuresAtMaxDelay++ % FAILURES_PER_WARNING == 0) {
             LOG.warn(
                     "No meta leader found among {} yet, still retrying; the meta quorum is lost or unreachable: {}",
                     metas,
@@ -343,7 +345,7 @@ public final class NodeStream implements AutoCloseable {
         }
         long delayMs = hint != null
                 ? RETRY.firstMs()
-                : Math.min(retryMs, lease.isValid() ? RETRY_MS_MAX_LEASED : RETRY.maxMs());
+                : Math.min(retryMs, lease.wasValidWithin(URGENT_MS) ? URGENT_RETRY_MS_MAX : RETRY.maxMs());
         retryMs = RETRY.nextMs(retryMs);
         loop.schedule(delayMs, this::connect);
     }

@@ -62,11 +62,13 @@ class NodeStreamTest {
             });
     private final Lease lease = new Lease(time);
     private HostPort leader = METAS.get(0);
+    private boolean hasLeader = true;
     private long term = 1;
     private int reportPause = 1;
     private int reportsAsked;
     private boolean takesFarewell = true;
     private int farewells;
+    private int hellos;
     private CompletableFuture<List<ReplicaReport>> everything = CompletableFuture.completedFuture(List.of());
     private final List<String> received = new ArrayList<>();
     private final List<Long> decreesHeard = new ArrayList<>();
@@ -98,6 +100,36 @@ class NodeStreamTest {
             time.advance(100);
             assertThat(lease.isValid()).as("%d ms after the election", i * 100).isTrue();
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {4_000, 4_700, 5_400, 6_100, 9_000})
+    void aLeaderThatIsElectedAfterTheLeaseHasEndedIsFoundAtOnce(int electionMs) throws IOException {
+        start();
+        time.advance(10_000);
+        hasLeader = false;
+        time.advance(electionMs);
+        assertThat(lease.isValid()).isFalse();
+
+        hasLeader = true;
+        leader = METAS.get(1);
+        term++;
+        time.advance(400);
+
+        assertThat(lease.isValid()).isTrue();
+    }
+
+    @Test
+    void aLongOutageCostsOneRegistrationPerSecond() throws IOException {
+        start();
+        time.advance(10_000);
+        hasLeader = false;
+        time.advance(20_000);
+
+        hellos = 0;
+        time.advance(60_000);
+
+        assertThat(hellos).isBetween(50, 61);
     }
 
     @Test
@@ -254,14 +286,15 @@ class NodeStreamTest {
 
         @Override
         public void onFrame(NodeStreamUp frame) {
-            boolean leads = meta.equals(leader);
+            boolean leads = hasLeader && meta.equals(leader);
             if (frame.isSetHello()) {
+                hellos++;
                 stream.send(new NodeStreamDown()
                         .setWelcome(new NodeWelcome()
                                 .setErr(Wire.error(leads ? ErrorCode.ERR_OK : ErrorCode.ERR_FORWARD_TO_OTHERS))
                                 .setTerm(term)
                                 .setClusterId("c-1")
-                                .setLeader(Wire.address(leader))
+                                .setLeader(hasLeader ? Wire.address(leader) : null)
                                 .setLeaseMs(LEASE_MS)
                                 .setBeatIntervalMs(BEAT_MS)
                                 .setTakesFarewell(takesFarewell)
