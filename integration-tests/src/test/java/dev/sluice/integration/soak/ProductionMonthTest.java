@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -132,7 +133,7 @@ final class ProductionMonthTest {
             cluster.beginDay(day);
             cluster.awaitAgreedClocks();
             if (day == 1) {
-                nights.runNight(script -> upgrade(cluster.servers()).action().run());
+                nights.runNight(script -> upgrade(inUpgradeOrder()).action().run());
                 cluster.awaitFormat(FormatVersions.NEWEST);
                 nights.upgrade();
             } else {
@@ -186,6 +187,15 @@ final class ProductionMonthTest {
                 .ofAMonth(NIGHTS - upgradeDay - 1, this::awaitReads)
                 .forEach((day, incident) -> days.put(upgradeDay + day, incident));
         return days;
+    }
+
+    /** The order of the manual: the meta followers, their leader, and the replica servers. */
+    private List<Server> inUpgradeOrder() {
+        Server leader = cluster.leader();
+        return Stream.concat(
+                        cluster.metaServers().stream().sorted(Comparator.comparing(leader::equals)),
+                        cluster.replicaServers().stream())
+                .toList();
     }
 
     private Incident upgrade(List<Server> servers) {
