@@ -35,6 +35,7 @@ import dev.sluice.replica.log.SegmentedMutationLog;
 import dev.sluice.replica.node.NodeIdentity;
 import dev.sluice.replica.node.Provenance;
 import dev.sluice.replica.throttle.NodeThrottle;
+import dev.sluice.replica.throttle.Processors;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -74,6 +75,7 @@ final class SimulatedNode {
     private @Nullable NodeIdentity identity;
     private @Nullable RemoteCommands commands;
     private final Map<Gpid, Long> memberAtMs = new HashMap<>();
+    private Processors processors = Processors.SIMULATED;
     private boolean ready;
     private int runs;
     private String rack = "";
@@ -96,6 +98,11 @@ final class SimulatedNode {
     /** Sets the address of the next run. The server must be stopped. */
     void setAddress(HostPort next) {
         address = next;
+    }
+
+    /** Sets the CPUs of the next run. */
+    void setProcessors(Processors next) {
+        processors = next;
     }
 
     /** The names in the data directory. */
@@ -280,7 +287,7 @@ final class SimulatedNode {
         Executor logWriter = watch.timing(speed.before(process.thread(chance, 2)));
         Executor maintenance = speed.before(process.pool(chance, 8));
         Config config = cluster.replicaConfigIn(rack);
-        NodeThrottle throttle = new NodeThrottle(config, process);
+        NodeThrottle throttle = new NodeThrottle(config, process, processors);
         NodeLoads loads = new NodeLoads(
                 new NodeLoads.World(
                         machine.disk(),
@@ -355,12 +362,9 @@ final class SimulatedNode {
                     }
                     ready = true;
                     cluster.network().bind(address, cluster.handlersOf(this, handlers), process);
-                    // The seeds that reveal an injected bug were chosen without the monitor's timer.
+                    // The seeds that reveal an injected bug were chosen without the monitor's timer and probes.
                     if (cluster.bugInjection().equals(BugInjection.NONE)) {
-                        // The seeds that reveal an injected bug were chosen without probes.
-                        if (cluster.bugInjection().equals(BugInjection.NONE)) {
-                            wiring.health().probePeers(rpc);
-                        }
+                        wiring.health().probePeers(rpc);
                         wiring.health().start();
                     }
                     wiring.stream().start();
