@@ -133,7 +133,7 @@ final class ProductionMonthTest {
             cluster.beginDay(day);
             cluster.awaitAgreedClocks();
             if (day == 1) {
-                nights.runNight(script -> upgrade(inUpgradeOrder()).action().run());
+                nights.runNight(script -> upgradeAll());
                 cluster.awaitFormat(FormatVersions.NEWEST);
                 nights.upgrade();
             } else {
@@ -190,12 +190,13 @@ final class ProductionMonthTest {
     }
 
     /** The order of the manual: the meta followers, their leader, and the replica servers. */
-    private List<Server> inUpgradeOrder() {
-        Server leader = cluster.leader();
-        return Stream.concat(
-                        cluster.metaServers().stream().sorted(Comparator.comparing(leader::equals)),
-                        cluster.replicaServers().stream())
-                .toList();
+    private void upgradeAll() throws Exception {
+        List<Server> old = new ArrayList<>(cluster.metaServers());
+        while (!old.isEmpty()) {
+            old.sort(Comparator.comparing(cluster.leader()::equals));
+            upgrade(List.of(old.remove(0))).action().run();
+        }
+        upgrade(cluster.replicaServers()).action().run();
     }
 
     private Incident upgrade(List<Server> servers) {
