@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.common.HostPort;
 import dev.sluice.dist.onebox.FreePorts;
+import dev.sluice.dist.onebox.OneboxProcesses;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -26,6 +28,13 @@ import org.junit.jupiter.api.io.TempDir;
 final class OneboxCommandTest {
     @TempDir
     private Path directory;
+
+    private List<String> jvmOptions;
+
+    @BeforeEach
+    void prepareClassArchive() throws IOException {
+        jvmOptions = FastStartupJvmOptions.withClassArchive();
+    }
 
     @Test
     void reportsReadyStopsOnSigtermAndKeepsItsData() throws Exception {
@@ -113,9 +122,9 @@ final class OneboxCommandTest {
     private ProcessBuilder command(String... arguments) {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(FastStartupJvmOptions.JVM_OPTIONS);
+        command.addAll(jvmOptions);
         command.addAll(List.of("-Xmx512m", "-Djava.io.tmpdir=" + directory));
-        command.addAll(List.of("-cp", System.getProperty("java.class.path"), "dev.sluice.dist.Sluice"));
+        command.addAll(List.of("-cp", OneboxProcesses.OUR_CLASSES, "dev.sluice.dist.Sluice"));
         command.addAll(List.of(arguments));
         return new ProcessBuilder(command);
     }

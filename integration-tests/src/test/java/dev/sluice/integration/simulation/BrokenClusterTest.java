@@ -47,7 +47,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 final class BrokenClusterTest {
     private static final int SEEDS_MAX = 2_000;
     /** Only one seed in a few hundred reveals a deposed meta leader. The search starts at one that does. */
-    private static final int DEPOSED_LEADER_FIRST_SEED = 735;
+    private static final int DEPOSED_LEADER_FIRST_SEED = 951;
 
     private static final long FAULTY_MS = 10_000;
     private static final long LEASE_POLL_MS = 5_000;
