@@ -5,7 +5,7 @@
   <parent>
     <groupId>dev.sluice</groupId>
     <artifactId>bulkload</artifactId>
-    <version>0.9.0</version>
+    <version>0.10.0</version>
   </parent>
   <artifactId>bulkload-lake</artifactId>
   <name>Sluice: lake tables</name>
@@ -19,6 +19,7 @@
 
   <dependencyManagement>
     <dependencies>
+      <dependency><groupId>org.roaringbitmap</groupId><artifactId>RoaringBitmap</artifactId><version>1.6.32</version></dependency>
       <!-- Plugins share a class path, so these have the versions of the HDFS and Parquet plugins. -->
       <dependency><groupId>org.apache.hadoop</groupId><artifactId>hadoop-client-runtime</artifactId><version>${hadoop.version}</version></dependency>
       <dependency><groupId>org.apache.parquet</groupId><artifactId>parquet-hadoop</artifactId><version>1.18.2</version></dependency>
@@ -46,7 +47,7 @@
       <groupId>software.amazon.awssdk</groupId><artifactId>kms</artifactId><version>${aws-sdk.version}</version><scope>runtime</scope>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
-    <dependency><groupId>org.roaringbitmap</groupId><artifactId>RoaringBitmap</artifactId><version>1.6.23</version></dependency>
+    <dependency><groupId>org.roaringbitmap</groupId><artifactId>RoaringBitmap</artifactId></dependency>
     <dependency><groupId>org.apache.hadoop</groupId><artifactId>hadoop-client-api</artifactId><version>${hadoop.version}</version></dependency>
     <dependency>
       <groupId>io.delta</groupId><artifactId>delta-kernel-api</artifactId><version>${delta.version}</version>
