@@ -42,10 +42,11 @@ class LauncherTest {
                     -XX:SharedClassListFile=*) list=${word#*=} ;;
                     -XX:TieredStopAtLevel=1) compiler=C1 ;;
                     -Xshare:dump) dumps=true ;;
+                    -XX:?UseCompressedOops) pointers=$word ;;
                   esac
                 done
                 [ -z "$MEANWHILE" ] || MEANWHILE= bash bin/sluice $MEANWHILE
-                [ -z "$dumps" ] || cp "$list" "$classes"
+                [ -z "$dumps" ] || { cat "$list" && echo "$pointers"; } >"$classes"
                 printf '%s' "$word, locale '$LC_ALL', libraries '$LD_LIBRARY_PATH', classes '$classes', access '$access', compiler '$compiler', build '$build', $heap"
                 ;;
             esac
@@ -196,6 +197,20 @@ class LauncherTest {
         assertThat(Files.readAllLines(archive)).contains("Ls", "Tls199").doesNotContain("Unanswered", "Unused", "Few");
         assertThat(archive.resolveSibling(".").toFile().list()).hasSize(2);
         assertThat(run("ls", Map.of("XDG_CACHE_HOME", archive.toString()))).contains("classes ''");
+    }
+
+    /** Java would otherwise choose the archive's pointers by the machine's memory, and then reject it. */
+    @Test
+    void anArchiveHasThePointersOfItsCommand() throws Exception {
+        Files.writeString(home.resolve("BUILD"), "1.0 abc\n");
+        for (var heap : Map.of("", "+", "-Xmx31g", "+", "-Xmx32g", "-").entrySet()) {
+            Map<String, String> environment =
+                    Map.of("XDG_CACHE_HOME", home.toString(), "SLUICE_JAVA_OPTIONS", heap.getKey());
+            run("ls", environment);
+            Path archive = Path.of(run("ls", environment).replaceAll(".*classes '(.*?)'.*", "$1"));
+
+            assertThat(Files.readAllLines(archive)).contains("-XX:" + heap.getValue() + "UseCompressedOops");
+        }
     }
 
     /** Needs root. */
