@@ -82,13 +82,12 @@ public final class BoringSsl {
     }
 
     /**
-     * Builds a context with the protocols and cipher suites that the JDK's security settings allow.
+     * Builds a context with the protocols and cipher suites of the JDK's engine {@code model}.
      *
      * @param client sends a trial hello, because BoringSSL reads the key and the certificates only in a handshake
      * @throws SSLException if BoringSSL cannot use the files
      */
-    static SslContext serverContext(SslContextBuilder builder, SslContext jdk, SslContext client) throws SSLException {
-        SSLEngine model = jdk.newEngine(ByteBufAllocator.DEFAULT);
+    static SslContext serverContext(SslContextBuilder builder, SSLEngine model, SslContext client) throws SSLException {
         boolean verifiesClients = model.getWantClientAuth();
         SslContext context = builder.sslProvider(SslProvider.OPENSSL)
                 .protocols(model.getEnabledProtocols())

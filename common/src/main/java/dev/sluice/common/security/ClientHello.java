@@ -17,11 +17,12 @@ import java.util.Set;
  * @param hasCommonKey whether the client says that it has no certificate, or one that both providers can verify
  * @param isServer whether the client says that it is a server of the cluster
  */
-record ClientHello(Set<Integer> groups, Set<Integer> signatures, boolean hasCommonKey, boolean isServer) {
+record ClientHello(
+        Set<Integer> groups, Set<Integer> signatures, boolean offersTls13, boolean hasCommonKey, boolean isServer) {
     static final String COMMON_KEY_HINT = "sluice-common-key";
     static final String SERVER_HINT = "sluice-server";
 
-    private static final ClientHello UNKNOWN = new ClientHello(Set.of(), Set.of(), false, false);
+    private static final ClientHello UNKNOWN = new ClientHello(Set.of(), Set.of(), false, false, false);
     private static final int HANDSHAKE_RECORD = 22;
     private static final int RECORD_LENGTH_OFFSET = 3;
     private static final int RECORD_HEADER_BYTES = 5;
@@ -35,6 +36,8 @@ record ClientHello(Set<Integer> groups, Set<Integer> signatures, boolean hasComm
     private static final int GROUPS_EXTENSION = 10;
     private static final int SIGNATURES_EXTENSION = 13;
     private static final int ALPN_EXTENSION = 16;
+    private static final int VERSIONS_EXTENSION = 43;
+    private static final int TLS_13 = 0x0304;
     private static final Set<Integer> SHA1_SIGNATURES = Set.of(0x0201, 0x0203);
     private static final Set<Integer> SHA256_SIGNATURES = Set.of(0x0401, 0x0403);
 
@@ -72,6 +75,7 @@ record ClientHello(Set<Integer> groups, Set<Integer> signatures, boolean hasComm
         Set<Integer> groups = new HashSet<>();
         Set<Integer> signatures = new HashSet<>();
         List<String> hints = new ArrayList<>();
+        boolean offersTls13 = false;
         while (extensions.isReadable()) {
             int type = extensions.readUnsignedShort();
             ByteBuf body = longVector(extensions);
@@ -79,6 +83,11 @@ record ClientHello(Set<Integer> groups, Set<Integer> signatures, boolean hasComm
                 ByteBuf ids = longVector(body);
                 while (ids.isReadable()) {
                     (type == GROUPS_EXTENSION ? groups : signatures).add(ids.readUnsignedShort());
+                }
+            } else if (type == VERSIONS_EXTENSION) {
+                ByteBuf versions = body.readSlice(body.readUnsignedByte());
+                while (versions.isReadable()) {
+                    offersTls13 |= versions.readUnsignedShort() == TLS_13;
                 }
             } else if (type == ALPN_EXTENSION) {
                 ByteBuf names = longVector(body);
@@ -89,7 +98,8 @@ record ClientHello(Set<Integer> groups, Set<Integer> signatures, boolean hasComm
         }
         return groups.size() + signatures.size() > IDS_MAX
                 ? UNKNOWN
-                : new ClientHello(groups, signatures, hints.contains(COMMON_KEY_HINT), hints.contains(SERVER_HINT));
+                : new ClientHello(
+                        groups, signatures, offersTls13, hints.contains(COMMON_KEY_HINT), hints.contains(SERVER_HINT));
     }
 
     private static ByteBuf longVector(ByteBuf in) {

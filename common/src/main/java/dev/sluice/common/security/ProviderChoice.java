@@ -33,7 +33,8 @@ final class ProviderChoice {
     }
 
     HandshakeProvider choose(ClientHello hello, boolean isOverloaded) {
-        if (!hello.suitsBoringSsl()) {
+        // In TLS 1.2, BoringSSL accepts a client's SHA-1 signature even if the JVM forbids it.
+        if (!hello.suitsBoringSsl() || (asksForCertificates && !hello.offersTls13())) {
             return HandshakeProvider.JDK;
         }
         if (!asksForCertificates || hello.hasCommonKey()) {

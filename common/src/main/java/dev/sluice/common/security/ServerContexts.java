@@ -6,6 +6,7 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslProvider;
 import io.netty.util.ReferenceCountUtil;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import javax.net.ssl.SSLEngine;
@@ -40,8 +41,12 @@ final class ServerContexts {
         if (!BoringSsl.signsWith(keyAlgorithm)) {
             return new ServerContexts(jdk, null, "JDK, because BoringSSL needs an RSA or EC key, not " + keyAlgorithm);
         }
+        SSLEngine model = jdk.newEngine(ByteBufAllocator.DEFAULT);
+        if (model.getWantClientAuth() && !List.of(model.getEnabledProtocols()).contains("TLSv1.3")) {
+            return new ServerContexts(jdk, null, "JDK, because without TLS 1.3, BoringSSL accepts SHA-1 from clients");
+        }
         try {
-            return new ServerContexts(jdk, BoringSsl.serverContext(builder, jdk, client), "BoringSSL");
+            return new ServerContexts(jdk, BoringSsl.serverContext(builder, model, client), "BoringSSL");
         } catch (SSLException e) {
             return new ServerContexts(
                     jdk, null, "JDK, because BoringSSL cannot use the key or a certificate: " + e.getMessage());

@@ -60,6 +60,7 @@ final class InboundHandshakesTest {
     private X509Bundle authority;
     private Tls server;
     private Tls ada;
+    private String[] protocols = {"TLSv1.3", "TLSv1.2"};
     private InboundHandshakes handshakes;
 
     @BeforeEach
@@ -92,6 +93,14 @@ final class InboundHandshakesTest {
         assertThat(new Link(ada, true).complete()).isEqualTo("ada by BoringSSL");
         assertThat(new Link(ada, false).complete()).isEqualTo("ada by JDK");
         assertThat(new Link(client("ed", Algorithm.ed448), true).complete()).isEqualTo("ed by JDK");
+    }
+
+    @Test
+    void theJdkJudgesTheSignatureOfATls12Client() {
+        protocols = new String[] {"TLSv1.2"};
+
+        assertThat(new Link(ada, true).complete()).isEqualTo("ada by JDK");
+        assertThat(completeInOverload(ada)).isEqualTo("ada by JDK");
     }
 
     @Test
@@ -288,6 +297,7 @@ final class InboundHandshakesTest {
     /** A client without hints is one of an earlier release, or another program. */
     private EmbeddedChannel connect(Tls client, boolean hasHints) {
         SSLEngine engine = client.connecting(HOST, channels.size()); // a new port, so that no session is resumed
+        engine.setEnabledProtocols(protocols);
         if (!hasHints) {
             SSLParameters parameters = engine.getSSLParameters();
             parameters.setApplicationProtocols(new String[0]);
