@@ -1,9 +1,12 @@
 package dev.sluice.replica.compaction;
 
+import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.engine.EngineCompaction;
 import dev.sluice.replica.engine.EngineException;
+import dev.sluice.replica.throttle.CpuBudget;
+import dev.sluice.replica.throttle.Pacer;
 import java.io.IOException;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +26,8 @@ public final class AutomaticCompaction {
 
     private final Gpid gpid;
     private final EventLoop loop;
-    private final Executor maintenance;
+    private final Executor scans;
+    private final CpuBudget cpu;
     private final CompactionSlots turns;
     private final CompactionSpace space;
     private boolean examining;
@@ -33,12 +37,13 @@ public final class AutomaticCompaction {
     /** What the last examination found, until a slot is free; null if nothing. */
     private @Nullable String waste;
 
-    /** Creates the scheduler; {@code maintenance} runs blocking I/O on the replica's disk. */
+    /** Creates the scheduler; {@code scans} runs blocking I/O on the replica's disk. */
     public AutomaticCompaction(
-            Gpid gpid, EventLoop loop, Executor maintenance, CompactionSlots turns, CompactionSpace space) {
+            Gpid gpid, EventLoop loop, Executor scans, CpuBudget cpu, CompactionSlots turns, CompactionSpace space) {
         this.gpid = gpid;
         this.loop = loop;
-        this.maintenance = maintenance;
+        this.scans = scans;
+        this.cpu = cpu;
         this.turns = turns;
         this.space = space;
         // Replicas that start together are not examined together.
@@ -58,20 +63,22 @@ public final class AutomaticCompaction {
         String found = waste;
         if (loop.nowMs() >= nextAtMs) {
             examining = true;
-            maintenance.execute(() -> examine(engine));
+            scans.execute(() -> examine(engine));
         } else if (found != null && turns.tryStart(Integer.MAX_VALUE, () -> compact(engine, found))) {
             running = true;
             waste = null;
         }
     }
 
-    /** On the maintenance pool. */
+    /** On the scan pool. The search may read a whole file. It holds the engine meanwhile, so it pays afterward. */
     private void examine(EngineCompaction engine) {
         String found = null;
         long pauseMs = FAILURE_RETRY_MS;
         try {
-            found = engine.findWaste().orElse(null);
-            pauseMs = INTERVAL_MS;
+            try (Pacer ignored = cpu.begin(CpuBudget.Work.SCAN, new StopSignal())) {
+                found = engine.findWaste().orElse(null);
+            }
+            pauseMs = Math.max(INTERVAL_MS, cpu.delayMs(CpuBudget.Work.SCAN));
         } catch (EngineException e) {
             report(e);
         } finally {

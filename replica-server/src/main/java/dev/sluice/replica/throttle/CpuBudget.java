@@ -30,7 +30,7 @@ public final class CpuBudget {
     public enum Work {
         LOAD(0.7),
         APP_CHECKPOINT(0.1),
-        /** Scans for entity filters and for expired rows. */
+        /** Scans for entity filters, expired rows and wasted space. */
         SCAN(0.1),
         SCRUB(0.1);
 

@@ -89,7 +89,8 @@ public final class ReplicaMaintenance {
                 storage.applier()::rowChanges,
                 () -> WriteLedger.currentTally(slot.engine().status()),
                 onReportChanged);
-        this.automaticCompaction = new AutomaticCompaction(gpid, loop, pool, services.compactions(), space);
+        this.automaticCompaction =
+                new AutomaticCompaction(gpid, loop, scans, services.cpu(), services.compactions(), space);
     }
 
     public ManualCompaction compaction() {
