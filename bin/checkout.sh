@@ -48,8 +48,7 @@ with_build_lock() {
 stale() {
   local stamp="$home/$1/target/built"
   [ ! -f "$stamp" ] ||
-    [ -n "$(find "$home" \( -name target -o -name .git \) -prune -o -type f \
-      \( -path '*/src/main/*' -o -path '*/src/testing/*' -o -name pom.xml \) -newer "$stamp" -print -quit)" ]
+    [ -n "$(find "$home"/{.,*,*/*}/{pom.xml,src/main,src/testing} -type f -newer "$stamp" -print -quit 2>/dev/null)" ]
 }
 
 # Reduces Maven's output to a line for each module, and for every 100 downloads.
