@@ -78,7 +78,7 @@ final class Shell {
         add(Topic.META, MetaImageCommands.all());
         add(Topic.CLUSTER, MaintenanceCommands.all());
         add(Topic.CLUSTER, List.of(new ForgetNodeCommand()));
-        add(Topic.META, MetaMemberCommands.all(session));
+        add(Topic.META, MetaMemberCommands.all());
         add(Topic.CLUSTER, ReplicaServerCommands.all());
         add(Topic.REPAIR, OperationCommands.all());
         add(Topic.APPS, AppCommands.all());

@@ -34,6 +34,7 @@ import dev.sluice.common.security.AccessRules;
 import dev.sluice.common.security.OpenAccessWarning;
 import dev.sluice.common.security.Permissions;
 import dev.sluice.common.security.ServerTlsMode;
+import dev.sluice.common.time.Daemons;
 import dev.sluice.common.time.LocalTimeZone;
 import dev.sluice.common.time.ThreadEventLoop;
 import dev.sluice.meta.admin.RequestTargetApp;
@@ -359,9 +360,7 @@ public final class MetaServer implements AutoCloseable {
     }
 
     private void end(Supplier<Throwable> reason) {
-        Thread closer = new Thread(() -> close(reason.get()), "meta-close");
-        closer.setDaemon(true);
-        closer.start();
+        Daemons.create("meta-close", () -> close(reason.get())).start();
     }
 
     /** Distinguishes removal from the group from a journal failure, since the journal closes the same way in both cases. */

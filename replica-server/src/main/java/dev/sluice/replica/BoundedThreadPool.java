@@ -1,5 +1,6 @@
 package dev.sluice.replica;
 
+import dev.sluice.common.time.Daemons;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -21,11 +22,12 @@ final class BoundedThreadPool implements Executor, AutoCloseable {
 
         AtomicInteger count = new AtomicInteger();
         this.executor = new ThreadPoolExecutor(
-                threads, threads, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(waitingMax), task -> {
-                    Thread thread = new Thread(task, name + "-" + count.incrementAndGet());
-                    thread.setDaemon(true);
-                    return thread;
-                });
+                threads,
+                threads,
+                10,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(waitingMax),
+                task -> Daemons.create(name + "-" + count.incrementAndGet(), task));
         executor.allowCoreThreadTimeOut(true);
     }
 

@@ -2,6 +2,7 @@ package dev.sluice.shell.cli;
 
 import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.common.rpc.transport.RpcIo;
+import dev.sluice.common.time.Daemons;
 import dev.sluice.common.time.LocalTimeZone;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.DefaultChannelId;
@@ -27,9 +28,8 @@ public final class ClientWarmup implements Runnable {
         String connection = System.getProperty("sluice.connection");
         if (connection != null) {
             ended = new CompletableFuture<>();
-            Thread thread = new Thread(new ClientWarmup(connection.equals("tls")), "sluice-warmup");
-            thread.setDaemon(true);
-            thread.start();
+            Daemons.create("sluice-warmup", new ClientWarmup(connection.equals("tls")))
+                    .start();
         }
     }
 

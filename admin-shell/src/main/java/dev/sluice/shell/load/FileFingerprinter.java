@@ -5,6 +5,7 @@ import dev.sluice.bulkload.input.remote.StoreFileSystem;
 import dev.sluice.bulkload.store.FileFaults;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.common.time.Daemons;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -89,9 +90,7 @@ final class FileFingerprinter implements AutoCloseable {
                     ? Optional.of(new InputIdentity(fingerprint.text(), content.text()))
                     : Optional.empty();
         });
-        Thread thread = new Thread(task, "input-fingerprint");
-        thread.setDaemon(true);
-        thread.start();
+        Daemons.create("input-fingerprint", task).start();
         return task;
     }
 

@@ -5,6 +5,7 @@ import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.load.PrefetchHint;
 import dev.sluice.client.ClientException;
 import dev.sluice.client.LoadSource;
+import dev.sluice.common.time.Daemons;
 import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.bulkload.PrefetchBulkLoadRequest;
 import java.nio.ByteBuffer;
@@ -62,11 +63,7 @@ final class PrefetchHints implements AutoCloseable {
             return;
         }
         if (sender == null) {
-            sender = Executors.newSingleThreadScheduledExecutor(task -> {
-                Thread thread = new Thread(task, "prefetch-hints");
-                thread.setDaemon(true);
-                return thread;
-            });
+            sender = Executors.newSingleThreadScheduledExecutor(Daemons.named("prefetch-hints"));
             var unused = sender.scheduleWithFixedDelay(() -> send(renewal), RENEW_MS, RENEW_MS, TimeUnit.MILLISECONDS);
         }
         unsent.add(new Finished(file, partition));

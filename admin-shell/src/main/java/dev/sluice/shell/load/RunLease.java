@@ -5,6 +5,7 @@ import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.bulkload.write.BuildName;
 import dev.sluice.common.time.Clock;
+import dev.sluice.common.time.Daemons;
 import dev.sluice.common.time.SystemClock;
 import java.io.IOException;
 import org.slf4j.Logger;
@@ -23,9 +24,7 @@ final class RunLease implements AutoCloseable {
     RunLease(RunDirectory runs) throws IOException {
         this.runs = runs;
         acquire();
-        Thread renewer = new Thread(this::keepRenewing, "run-lease");
-        renewer.setDaemon(true);
-        renewer.start();
+        Daemons.create("run-lease", this::keepRenewing).start();
     }
 
     String run() {

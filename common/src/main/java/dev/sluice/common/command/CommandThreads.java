@@ -1,5 +1,6 @@
 package dev.sluice.common.command;
 
+import dev.sluice.common.time.Daemons;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -15,11 +16,7 @@ public final class CommandThreads {
     /** Starts two daemon threads with a bounded queue. A full queue causes a {@code RejectedExecutionException}. */
     public static ExecutorService start(String name) {
         ThreadPoolExecutor threads = new ThreadPoolExecutor(
-                THREADS, THREADS, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(WAITING_MAX), task -> {
-                    Thread thread = new Thread(task, name);
-                    thread.setDaemon(true);
-                    return thread;
-                });
+                THREADS, THREADS, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(WAITING_MAX), Daemons.named(name));
         threads.allowCoreThreadTimeOut(true);
         return threads;
     }

@@ -1,5 +1,6 @@
 package dev.sluice.common.file;
 
+import dev.sluice.common.time.Daemons;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -35,11 +36,9 @@ public final class WriteProbe {
     public synchronized CompletableFuture<Optional<String>> test() {
         if (!isWriting) {
             startedNs = System.nanoTime();
-            outcome = CompletableFuture.supplyAsync(this::write, task -> {
-                        Thread thread = new Thread(task, "write-probe");
-                        thread.setDaemon(true);
-                        thread.start();
-                    })
+            outcome = CompletableFuture.supplyAsync(
+                            this::write,
+                            task -> Daemons.create("write-probe", task).start())
                     .completeOnTimeout(
                             Optional.of(directory + " is hung or slow: a test write has not completed within "
                                     + WAIT_MS_MAX + " ms"),

@@ -16,8 +16,7 @@ public final class ThreadEventLoop implements EventLoop, AutoCloseable {
 
     public ThreadEventLoop(String name) {
         executor = new ScheduledThreadPoolExecutor(1, task -> {
-            Thread created = new Thread(task, name);
-            created.setDaemon(true);
+            Thread created = Daemons.create(name, task);
             thread = created;
             return created;
         });

@@ -3,6 +3,7 @@ package dev.sluice.meta.journal;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.file.WriteProbe;
+import dev.sluice.common.time.Daemons;
 import dev.sluice.meta.image.Image;
 import dev.sluice.meta.image.ImageStore;
 import dev.sluice.meta.journal.LeaseRpcType.Followers;
@@ -98,11 +99,7 @@ public final class RatisJournal implements Journal {
         this.followers = new Followers(lease);
         this.disk = new JournalDiskWatch(options, members::handOverTo);
         this.probe = new WriteProbe(new LocalFileSystem(), options.directory());
-        this.watch = Executors.newSingleThreadScheduledExecutor(task -> {
-            Thread thread = new Thread(task, "sluice-meta-lease-" + options.self());
-            thread.setDaemon(true);
-            return thread;
-        });
+        this.watch = Executors.newSingleThreadScheduledExecutor(Daemons.named("sluice-meta-lease-" + options.self()));
     }
 
     @Override

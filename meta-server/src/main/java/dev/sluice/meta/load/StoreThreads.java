@@ -1,6 +1,7 @@
 package dev.sluice.meta.load;
 
 import dev.sluice.bulkload.work.KeyedThreadPool;
+import dev.sluice.common.time.Daemons;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -21,11 +22,7 @@ public final class StoreThreads implements StoreExecutors, AutoCloseable {
     private static KeyedThreadPool start(String store) {
         AtomicInteger count = new AtomicInteger();
         return new KeyedThreadPool(
-                task -> {
-                    Thread thread = new Thread(task, "manifests-" + store + "-" + count.incrementAndGet());
-                    thread.setDaemon(true);
-                    return thread;
-                },
+                task -> Daemons.create("manifests-" + store + "-" + count.incrementAndGet(), task),
                 THREADS_PER_OWNER,
                 THREADS_PER_STORE);
     }

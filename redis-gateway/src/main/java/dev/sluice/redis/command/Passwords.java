@@ -3,11 +3,11 @@ package dev.sluice.redis.command;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.sluice.common.config.ConfigException;
+import dev.sluice.common.data.Sha256;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.List;
 
 /** The passwords that clients may use. Only their digests are kept, and a comparison takes the same time for any content. */
@@ -55,10 +55,6 @@ public final class Passwords {
     }
 
     private static byte[] digest(byte[] password) {
-        try {
-            return MessageDigest.getInstance("SHA-256").digest(password);
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JVM has SHA-256", e);
-        }
+        return Sha256.newDigest().digest(password);
     }
 }

@@ -1,5 +1,6 @@
 package dev.sluice.replica.engine;
 
+import dev.sluice.common.data.Sha256;
 import dev.sluice.common.data.ValueFormat;
 import dev.sluice.replica.history.RecordedWrite;
 import dev.sluice.replica.history.StoredRows;
@@ -7,7 +8,6 @@ import dev.sluice.replica.history.WriteHistory;
 import dev.sluice.replica.history.WriteReplay;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
 /**
@@ -19,7 +19,7 @@ import java.util.HexFormat;
 public record EngineDigest(String sha256, long rows) {
     /** Scans a snapshot. Rows that have expired at {@code expiryNow} (seconds since 2016) do not count. Throws if the entity filter hides a row. */
     public static EngineDigest of(ValueFormat format, EngineSnapshot snapshot, int expiryNow) {
-        MessageDigest digest = newDigest();
+        MessageDigest digest = Sha256.newDigest();
         ByteBuffer length = ByteBuffer.allocate(Integer.BYTES);
         long rows = 0;
         EntityFilter filter = snapshot.entityFilter();
@@ -46,7 +46,7 @@ public record EngineDigest(String sha256, long rows) {
 
     /** Scans the write history. */
     public static EngineDigest of(WriteHistory state, WriteReplay.Writes writes) {
-        MessageDigest digest = newDigest();
+        MessageDigest digest = Sha256.newDigest();
         digest.update(state.encode());
         ByteBuffer header = ByteBuffer.allocate(Long.BYTES + 2 * Integer.BYTES);
         long count = 0;
@@ -63,13 +63,5 @@ public record EngineDigest(String sha256, long rows) {
             count++;
         }
         return new EngineDigest(HexFormat.of().formatHex(digest.digest()), count);
-    }
-
-    private static MessageDigest newDigest() {
-        try {
-            return MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("this JDK does not provide SHA-256", e);
-        }
     }
 }

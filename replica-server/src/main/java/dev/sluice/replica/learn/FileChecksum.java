@@ -1,12 +1,12 @@
 package dev.sluice.replica.learn;
 
+import dev.sluice.common.data.Sha256;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.replica.engine.FileIdentity;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 
@@ -42,7 +42,7 @@ final class FileChecksum {
      * relies on, this is the SHA-256 of its end, so the receiver must verify its block checksums too. Any other file is hashed completely.
      */
     static byte[] fingerprint(FileSystem files, Path path, boolean isTable) throws IOException {
-        MessageDigest digest = sha256();
+        MessageDigest digest = Sha256.newDigest();
         try (FileSystem.File file = files.openForRead(path)) {
             if (isTable && file.size() > FileIdentity.TAIL_BYTES) {
                 byte[] tail = new byte[FileIdentity.TAIL_BYTES];
@@ -63,14 +63,6 @@ final class FileChecksum {
         while (file.read(buffer.clear(), position) > 0) {
             position += buffer.position();
             consumer.accept(buffer.flip());
-        }
-    }
-
-    private static MessageDigest sha256() {
-        try {
-            return MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("SHA-256 is not available in this JVM", e);
         }
     }
 }

@@ -1,10 +1,10 @@
 package dev.sluice.replica.log;
 
+import dev.sluice.common.time.Daemons;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
@@ -23,23 +23,15 @@ public final class LogWriter implements Executor, AutoCloseable {
 
     /** Threads start on demand. */
     public LogWriter(String name) {
-        thread = Executors.newSingleThreadExecutor(daemons(name));
+        thread = Executors.newSingleThreadExecutor(Daemons.named(name));
         syncThreads = new ThreadPoolExecutor(
                 SYNC_THREADS,
                 SYNC_THREADS,
                 IDLE_SECONDS,
                 TimeUnit.SECONDS,
                 new LinkedBlockingQueue<>(),
-                daemons(name + "-sync"));
+                Daemons.named(name + "-sync"));
         syncThreads.allowCoreThreadTimeOut(true);
-    }
-
-    private static ThreadFactory daemons(String name) {
-        return task -> {
-            Thread writer = new Thread(task, name);
-            writer.setDaemon(true);
-            return writer;
-        };
     }
 
     @Override

@@ -9,6 +9,7 @@ import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.MountPoints;
 import dev.sluice.common.file.NewerFormatException;
 import dev.sluice.common.rpc.FormatVersions;
+import dev.sluice.common.time.Daemons;
 import dev.sluice.replica.disk.ChecksummedJson;
 import dev.sluice.replica.disk.ChecksummedJson.CorruptFileException;
 import dev.sluice.wire.internal.AddressUse;
@@ -341,9 +342,7 @@ public final class NodeIdentity {
             write(clusterId, format);
             return true;
         });
-        Thread thread = new Thread(task, "replica-stop-" + provenance.self().port());
-        thread.setDaemon(true);
-        thread.start();
+        Daemons.create("replica-stop-" + provenance.self().port(), task).start();
         task.get(STOP_MS_MAX, TimeUnit.MILLISECONDS);
     }
 

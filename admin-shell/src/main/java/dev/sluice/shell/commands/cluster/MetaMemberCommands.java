@@ -11,18 +11,15 @@ import dev.sluice.common.view.TextTable;
 import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.shell.cli.Seconds;
 import dev.sluice.shell.cli.ShellFailure;
-import dev.sluice.shell.session.JsonOption;
 import dev.sluice.shell.session.SessionCommand;
 import dev.sluice.shell.session.ShellSession;
 import dev.sluice.shell.session.Watch;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.StreamSupport;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -34,8 +31,8 @@ public final class MetaMemberCommands {
 
     private MetaMemberCommands() {}
 
-    public static List<Object> all(ShellSession session) {
-        return List.of(new Show(), new Add(session), new Remove(session), new Replace(session));
+    public static List<Object> all() {
+        return List.of(new Show(), new Add(), new Remove(), new Replace());
     }
 
     @Command(
@@ -69,10 +66,7 @@ public final class MetaMemberCommands {
     }
 
     /** Options and retry loop shared by the membership changes. */
-    private static final class Wanted {
-        @Mixin
-        private JsonOption json;
-
+    private abstract static class Change extends SessionCommand {
         @Option(
                 names = {"-t", "--timeout", "--timeout-s", "--timeout_s"},
                 converter = Seconds.class,
@@ -82,7 +76,7 @@ public final class MetaMemberCommands {
         private long timeoutS;
 
         /** Resends the command to the current leader until the change completes, and returns the leader's final message. */
-        private String repeatUntilDone(ShellSession session, String command, HostPort server) {
+        String repeatUntilDone(String command, HostPort server) {
             long startNs = System.nanoTime();
             AtomicReference<String> printed = new AtomicReference<>("");
             JsonNode last = Watch.until(
@@ -111,7 +105,7 @@ public final class MetaMemberCommands {
             return answer.path("state").asText().equals(state);
         }
 
-        private void printResult(ShellSession session, String text) {
+        void printResult(String text) {
             session.printMessage(json, text, Map.of("result", text));
         }
     }
@@ -124,22 +118,13 @@ public final class MetaMemberCommands {
                 "server_list that contains the current members and the new server."
             },
             footer = "Example: meta_member_add 10.0.0.4:34601")
-    private static final class Add implements Callable<Integer> {
-        private final ShellSession session;
-
-        @Mixin
-        private Wanted wanted;
-
+    private static final class Add extends Change {
         @Parameters(paramLabel = ADDRESS, description = "The new member.")
         private String server;
 
-        Add(ShellSession session) {
-            this.session = session;
-        }
-
         @Override
         public Integer call() {
-            wanted.printResult(session, wanted.repeatUntilDone(session, ADD, HostNames.server(server)));
+            printResult(repeatUntilDone(ADD, HostNames.server(server)));
             return ExitCodes.DONE;
         }
     }
@@ -151,22 +136,13 @@ public final class MetaMemberCommands {
                 "Refused if too few of the remaining members are reachable to form a quorum."
             },
             footer = "Example: meta_member_remove 10.0.0.1:34601")
-    private static final class Remove implements Callable<Integer> {
-        private final ShellSession session;
-
-        @Mixin
-        private Wanted wanted;
-
+    private static final class Remove extends Change {
         @Parameters(paramLabel = ADDRESS, description = "The member to remove.")
         private String server;
 
-        Remove(ShellSession session) {
-            this.session = session;
-        }
-
         @Override
         public Integer call() {
-            wanted.printResult(session, wanted.repeatUntilDone(session, REMOVE, HostNames.server(server)));
+            printResult(repeatUntilDone(REMOVE, HostNames.server(server)));
             return ExitCodes.DONE;
         }
     }
@@ -176,21 +152,12 @@ public final class MetaMemberCommands {
             description =
                     "Replaces a meta server: adds the new member as meta_member_add does, then removes the old member.",
             footer = "Example: meta_member_replace 10.0.0.1:34601 10.0.0.4:34601")
-    private static final class Replace implements Callable<Integer> {
-        private final ShellSession session;
-
-        @Mixin
-        private Wanted wanted;
-
+    private static final class Replace extends Change {
         @Parameters(index = "0", paramLabel = "<old host:port>", description = "The member to remove.")
         private String old;
 
         @Parameters(index = "1", paramLabel = "<new host:port>", description = "The new member.")
         private String next;
-
-        Replace(ShellSession session) {
-            this.session = session;
-        }
 
         @Override
         public Integer call() {
@@ -204,11 +171,11 @@ public final class MetaMemberCommands {
                 throw new ShellFailure(
                         leaving + " is not in the meta group " + group + ", so it cannot be replaced by " + coming);
             }
-            String added = wanted.repeatUntilDone(session, ADD, coming);
-            if (!session.json(wanted.json)) {
+            String added = repeatUntilDone(ADD, coming);
+            if (!session.json(json)) {
                 session.out().println(added);
             }
-            wanted.printResult(session, wanted.repeatUntilDone(session, REMOVE, leaving));
+            printResult(repeatUntilDone(REMOVE, leaving));
             return ExitCodes.DONE;
         }
     }

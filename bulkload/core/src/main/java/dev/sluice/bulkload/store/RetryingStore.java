@@ -2,6 +2,7 @@ package dev.sluice.bulkload.store;
 
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.common.Internal;
+import dev.sluice.common.file.ArrayReadStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -121,7 +122,7 @@ public final class RetryingStore extends ForwardingStore {
         }
     }
 
-    private final class ResumingStream extends InputStream {
+    private final class ResumingStream extends ArrayReadStream {
         private final String path;
         private long position;
         private long remaining;
@@ -133,12 +134,6 @@ public final class RetryingStore extends ForwardingStore {
             this.position = offset;
             this.remaining = length;
             this.response = response;
-        }
-
-        @Override
-        public int read() throws BlockStoreException {
-            byte[] one = new byte[1];
-            return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
         }
 
         @Override

@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.work;
 
+import dev.sluice.common.time.Daemons;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.Collection;
@@ -29,11 +30,8 @@ public final class ParallelFiles {
             return;
         }
         AtomicReference<@Nullable IOException> failure = new AtomicReference<>();
-        ExecutorService threads = Executors.newFixedThreadPool(Math.min(THREADS_MAX, partitions.size()), task -> {
-            Thread thread = new Thread(task, "file-set-small-files");
-            thread.setDaemon(true);
-            return thread;
-        });
+        ExecutorService threads = Executors.newFixedThreadPool(
+                Math.min(THREADS_MAX, partitions.size()), Daemons.named("file-set-small-files"));
         for (int partition : partitions) {
             threads.execute(() -> {
                 if (failure.get() == null) {

@@ -24,6 +24,7 @@ import dev.sluice.bulkload.input.text.InputBytes;
 import dev.sluice.bulkload.input.text.InputCompression;
 import dev.sluice.bulkload.store.FileFaults;
 import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.common.file.ArrayReadStream;
 import dev.sluice.common.view.CountFormat;
 import java.io.IOException;
 import java.io.InputStream;
@@ -692,18 +693,12 @@ final class InputFiles implements BlockSource {
     }
 
     /** Concatenates files, with one open at a time. */
-    private static final class Pieces extends InputStream {
+    private static final class Pieces extends ArrayReadStream {
         private final Iterator<Path> files;
         private InputStream open = InputStream.nullInputStream();
 
         Pieces(Iterator<Path> files) {
             this.files = files;
-        }
-
-        @Override
-        public int read() throws IOException {
-            byte[] one = new byte[1];
-            return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
         }
 
         @Override

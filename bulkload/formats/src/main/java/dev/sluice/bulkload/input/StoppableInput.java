@@ -2,6 +2,7 @@ package dev.sluice.bulkload.input;
 
 import dev.sluice.bulkload.work.Futures;
 import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.common.time.Daemons;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
@@ -11,11 +12,7 @@ import java.util.concurrent.Executors;
 
 /** A stream whose reads fail on a stop signal. A read from an idle pipe cannot be interrupted, so another thread waits for it. */
 final class StoppableInput extends InputStream {
-    private static final Executor WAITERS = Executors.newCachedThreadPool(task -> {
-        Thread thread = new Thread(task, "fileset-input");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private static final Executor WAITERS = Executors.newCachedThreadPool(Daemons.named("fileset-input"));
 
     private final InputStream input;
     private final StopSignal stop;

@@ -2,6 +2,7 @@ package dev.sluice.bulkload.parquet;
 
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdInputStreamNoFinalizer;
+import dev.sluice.common.file.ArrayReadStream;
 import io.airlift.compress.lz4.Lz4Decompressor;
 import io.airlift.compress.snappy.SnappyDecompressor;
 import java.io.ByteArrayInputStream;
@@ -86,7 +87,7 @@ final class Codecs {
     }
 
     /** Each frame has its decompressed length, followed by blocks that each have their compressed length. */
-    private static final class HadoopLz4Stream extends InputStream {
+    private static final class HadoopLz4Stream extends ArrayReadStream {
         private final DataInputStream in;
         private InputStream block = InputStream.nullInputStream();
         private int leftInPage;
@@ -95,12 +96,6 @@ final class Codecs {
         HadoopLz4Stream(InputStream in, int size) {
             this.in = new DataInputStream(in);
             this.leftInPage = size;
-        }
-
-        @Override
-        public int read() throws IOException {
-            byte[] one = new byte[1];
-            return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
         }
 
         @Override

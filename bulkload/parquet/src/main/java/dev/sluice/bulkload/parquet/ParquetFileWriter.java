@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import dev.sluice.bulkload.build.Columns;
 import dev.sluice.bulkload.export.ParquetOutput;
+import dev.sluice.bulkload.input.text.ByteSearch;
 import io.airlift.compress.snappy.SnappyCompressor;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -144,7 +145,7 @@ final class ParquetFileWriter implements ParquetOutput {
         }
 
         void add(byte[] bytes) throws IOException {
-            if (schema.isSetLogicalType() && !TextBuffer.isUtf8(bytes, 0, bytes.length)) {
+            if (schema.isSetLogicalType() && !ByteSearch.isUtf8(bytes, 0, bytes.length)) {
                 throw new IOException("row " + (rows + 1) + ": " + schema.getName()
                         + " is not valid UTF-8, so its Parquet column must be binary");
             }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.sluice.bulkload.build.DecimalText;
 import dev.sluice.bulkload.build.FloatText;
+import dev.sluice.bulkload.input.text.ByteSearch;
 import java.util.Arrays;
 
 /** Collects the text of one value, up to the maximum size of a row. */
@@ -29,29 +30,6 @@ final class TextBuffer {
 
     static BadValueException tooLong() {
         return new BadValueException("is longer than the limit of " + Value.BYTES_MAX + " bytes for a record");
-    }
-
-    /** Returns whether the bytes are well-formed UTF-8. */
-    static boolean isUtf8(byte[] text, int from, int to) {
-        for (int i = from; i < to; ) {
-            int lead = text[i++] & 0xff;
-            if (lead < 0x80) {
-                continue;
-            }
-            int more = lead >= 0xf0 ? 3 : lead >= 0xe0 ? 2 : 1;
-            if (lead < 0xc2 || lead > 0xf4 || more > to - i) {
-                return false;
-            }
-            int low = lead == 0xe0 ? 0xa0 : lead == 0xf0 ? 0x90 : 0x80;
-            int high = lead == 0xed ? 0x9f : lead == 0xf4 ? 0x8f : 0xbf;
-            for (; more > 0; more--, low = 0x80, high = 0xbf) {
-                int next = text[i++] & 0xff;
-                if (next < low || next > high) {
-                    return false;
-                }
-            }
-        }
-        return true;
     }
 
     boolean hasOverflowed() {
@@ -134,7 +112,7 @@ final class TextBuffer {
         while (plainEnd < end && text[plainEnd] >= ' ' && text[plainEnd] != '"' && text[plainEnd] != '\\') {
             plainEnd++;
         }
-        if (!isUtf8(text, plainEnd, end)) {
+        if (!ByteSearch.isUtf8(text, plainEnd, end)) {
             throw new BadValueException("has a string that is not valid UTF-8, which JSON cannot hold");
         }
         add('"');

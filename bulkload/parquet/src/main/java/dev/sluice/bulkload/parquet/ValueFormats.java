@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import dev.sluice.bulkload.build.FloatText;
+import dev.sluice.bulkload.input.text.ByteSearch;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -166,7 +167,7 @@ final class ValueFormats {
     private static void embedJson(JsonFactory parsers, Value value, TextBuffer out) throws BadValueException {
         int end = value.offset + value.length;
         try (JsonParser parser = parsers.createParser(new String(value.bytes, value.offset, value.length, UTF_8))) {
-            if (!TextBuffer.isUtf8(value.bytes, value.offset, end)
+            if (!ByteSearch.isUtf8(value.bytes, value.offset, end)
                     || parser.nextToken() == null
                     || parser.skipChildren().nextToken() != null) {
                 throw new IOException("expected one value in UTF-8");

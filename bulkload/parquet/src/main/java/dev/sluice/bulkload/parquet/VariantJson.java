@@ -3,6 +3,7 @@ package dev.sluice.bulkload.parquet;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.sluice.bulkload.build.FloatText;
+import dev.sluice.bulkload.input.text.ByteSearch;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.util.List;
@@ -124,7 +125,7 @@ final class VariantJson {
         int from = size(metadata, 1 + width * (Objects.checkIndex(id, count) + 1), width);
         int to = size(metadata, 1 + width * (id + 2), width);
         int names = 1 + width * (count + 2);
-        if (!TextBuffer.isUtf8(metadata, names + from, names + to)) {
+        if (!ByteSearch.isUtf8(metadata, names + from, names + to)) {
             throw invalid("a field name is not valid UTF-8");
         }
         return new String(metadata, names + from, to - from, UTF_8);

@@ -2,8 +2,8 @@ package dev.sluice.bulkload.s3;
 
 import dev.sluice.bulkload.store.BlockStoreException;
 import dev.sluice.bulkload.store.BlockStoreException.Kind;
+import dev.sluice.common.file.ArrayReadStream;
 import java.io.IOException;
-import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.ResponseInputStream;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
@@ -12,7 +12,7 @@ import software.amazon.awssdk.services.s3.model.GetObjectResponse;
  * The body of a ranged GET. Closing it after a complete read returns the connection to the pool. Closing it earlier aborts the connection,
  * which unblocks a read in another thread and avoids downloading the rest.
  */
-final class S3RangeStream extends InputStream {
+final class S3RangeStream extends ArrayReadStream {
     private final ResponseInputStream<GetObjectResponse> in;
     private final String path;
     private final S3Failures failures;
@@ -36,12 +36,6 @@ final class S3RangeStream extends InputStream {
         this.failures = failures;
         this.expected = answered == null ? length : Math.min(length, answered);
         this.longer = answered == null || answered > length;
-    }
-
-    @Override
-    public int read() throws BlockStoreException {
-        byte[] one = new byte[1];
-        return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
     }
 
     @Override

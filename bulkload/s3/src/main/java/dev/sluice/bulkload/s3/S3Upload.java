@@ -4,6 +4,7 @@ import dev.sluice.bulkload.store.BlockStoreException;
 import dev.sluice.bulkload.store.BlockWriter;
 import dev.sluice.bulkload.store.UnfinishedWrite;
 import dev.sluice.bulkload.work.Cleanup;
+import dev.sluice.common.time.Daemons;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.util.ArrayList;
@@ -71,11 +72,7 @@ final class S3Upload implements AutoCloseable {
 
     /** Uploads all parts of a file, several at a time. */
     void addAll(FileChannel file, long size, long partBytes) throws IOException {
-        ExecutorService senders = Executors.newFixedThreadPool(CONCURRENT_PARTS, task -> {
-            Thread thread = new Thread(task, "s3-upload");
-            thread.setDaemon(true);
-            return thread;
-        });
+        ExecutorService senders = Executors.newFixedThreadPool(CONCURRENT_PARTS, Daemons.named("s3-upload"));
         try {
             List<Future<?>> sent = new ArrayList<>();
             for (long at = 0; at < size; at += partBytes) {

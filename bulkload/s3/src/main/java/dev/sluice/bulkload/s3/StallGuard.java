@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.s3;
 
+import dev.sluice.common.time.Daemons;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -46,11 +47,7 @@ final class StallGuard implements SdkHttpClient {
     StallGuard(SdkHttpClient http, long timeoutMs) {
         this.http = http;
         this.timeoutMs = timeoutMs;
-        this.timer = Executors.newSingleThreadScheduledExecutor(task -> {
-            Thread thread = new Thread(task, "s3-timeouts");
-            thread.setDaemon(true);
-            return thread;
-        });
+        this.timer = Executors.newSingleThreadScheduledExecutor(Daemons.named("s3-timeouts"));
         long checkMs = Math.min(CHECK_MS_MAX, timeoutMs / 4 + 1);
         this.checks = timer.scheduleWithFixedDelay(
                 () -> waiting.forEach(Exchange::abortIfStalled), checkMs, checkMs, TimeUnit.MILLISECONDS);

@@ -14,6 +14,7 @@ import dev.sluice.bulkload.rows.RowDigest;
 import dev.sluice.bulkload.rows.Tombstone;
 import dev.sluice.bulkload.sst.FieldAppender;
 import dev.sluice.bulkload.sst.SstWriter;
+import dev.sluice.bulkload.verify.Md5;
 import dev.sluice.common.data.StoredValue;
 import java.io.IOException;
 import java.io.InputStream;
@@ -21,7 +22,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -195,7 +195,7 @@ final class PartitionOutput implements AutoCloseable {
             SstFileName name = name(next);
             org.apache.hadoop.fs.Path target = set.file(partition, name.value());
             beforeUpload.accept(target);
-            MessageDigest md5 = newMd5();
+            MessageDigest md5 = Md5.newDigest();
             CRC32C crc = new CRC32C();
             long size = Files.size(local);
             set.write(target, out -> {
@@ -217,13 +217,5 @@ final class PartitionOutput implements AutoCloseable {
 
     private SstFileName name(int number) {
         return new SstFileName(namePrefix + String.format(Locale.ROOT, "%05d", number + 1) + ".sst");
-    }
-
-    static MessageDigest newMd5() {
-        try {
-            return MessageDigest.getInstance("MD5");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("MD5 is not available in this JVM", e);
-        }
     }
 }

@@ -4,6 +4,7 @@ import dev.sluice.bulkload.fileset.Manifest;
 import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.sst.SstMerge;
+import dev.sluice.bulkload.verify.Md5;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -81,7 +82,7 @@ final class PartitionReader implements FlatMapFunction<Iterator<Tuple2<Integer, 
     private static Path copy(org.apache.hadoop.fs.Path source, SstFile file, FileSetDirectory set, Path local)
             throws IOException {
         Path copy = local.resolve(file.name().value());
-        MessageDigest md5 = PartitionOutput.newMd5();
+        MessageDigest md5 = Md5.newDigest();
         CRC32C crc = new CRC32C();
         long size;
         try (InputStream in = new CheckedInputStream(new DigestInputStream(set.open(source), md5), crc)) {

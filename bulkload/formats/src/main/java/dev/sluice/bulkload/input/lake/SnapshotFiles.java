@@ -1,6 +1,7 @@
 package dev.sluice.bulkload.input.lake;
 
 import dev.sluice.bulkload.work.Futures;
+import dev.sluice.common.time.Daemons;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -21,11 +22,7 @@ public final class SnapshotFiles implements Closeable {
 
     private final LakeSnapshot snapshot;
     private final TreeMap<Integer, Future<LongPredicate>> loading = new TreeMap<>();
-    private final ExecutorService loaders = Executors.newFixedThreadPool(FILES_AHEAD, task -> {
-        Thread thread = new Thread(task, "lake-deletes");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ExecutorService loaders = Executors.newFixedThreadPool(FILES_AHEAD, Daemons.named("lake-deletes"));
 
     /** The schema, partition values and deleted rows with which one data file is read. */
     public record View(TableSchema schema, Map<Integer, @Nullable Object> partitionValues, LongPredicate isDeleted) {}

@@ -6,6 +6,7 @@ import dev.sluice.bulkload.store.StoreEntry;
 import dev.sluice.bulkload.work.Futures;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.common.time.Daemons;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.FileSystem;
@@ -48,11 +49,12 @@ public final class StoreFileSystem extends FileSystem {
     private static final Logger LOG = LoggerFactory.getLogger(StoreFileSystem.class);
 
     private final ThreadPoolExecutor requests = new ThreadPoolExecutor(
-            REQUESTS_MAX, REQUESTS_MAX, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
-                Thread thread = new Thread(task, "input-download");
-                thread.setDaemon(true);
-                return thread;
-            });
+            REQUESTS_MAX,
+            REQUESTS_MAX,
+            1,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            Daemons.named("input-download"));
     private final ChunkCache cache;
     private final String uri;
     private final BlockStore store;

@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.input.text;
 
+import dev.sluice.common.file.ArrayReadStream;
 import java.io.BufferedInputStream;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -10,19 +11,13 @@ import org.apache.commons.compress.compressors.gzip.GzipCompressorInputStream;
  * Decompresses concatenated gzip members, followed by any zero padding, which block devices and tapes add. The JDK's GZIPInputStream is
  * unsuitable: it mistakes a corrupt member after the first for the end of the file.
  */
-final class GzipMembers extends InputStream {
+final class GzipMembers extends ArrayReadStream {
     private final BufferedInputStream in;
     private InputStream member;
 
     GzipMembers(BufferedInputStream in) throws IOException {
         this.in = in;
         this.member = openMember(in);
-    }
-
-    @Override
-    public int read() throws IOException {
-        byte[] one = new byte[1];
-        return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
     }
 
     @Override

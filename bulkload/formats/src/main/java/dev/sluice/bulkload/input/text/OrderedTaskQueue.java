@@ -1,6 +1,7 @@
 package dev.sluice.bulkload.input.text;
 
 import dev.sluice.bulkload.work.Futures;
+import dev.sluice.common.time.Daemons;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -23,11 +24,7 @@ final class OrderedTaskQueue<T> implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(OrderedTaskQueue.class);
 
     /** Separate from the workers, because a source may block. Each feed uses at most one thread at a time. */
-    private static final Executor FEEDERS = Executors.newCachedThreadPool(task -> {
-        Thread thread = new Thread(task, "fileset-read");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private static final Executor FEEDERS = Executors.newCachedThreadPool(Daemons.named("fileset-read"));
 
     private final ExecutorService workers;
     private final Source<T> source;
