@@ -18,6 +18,7 @@ import dev.sluice.common.rpc.RpcHandlers.Access;
 import dev.sluice.common.rpc.RpcLimits;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.rpc.server.NettyRpcServer;
+import dev.sluice.common.rpc.server.PortServices;
 import dev.sluice.common.rpc.transport.RpcIo;
 import dev.sluice.wire.Blob;
 import dev.sluice.wire.WireAddress;
@@ -99,7 +100,7 @@ final class FakeServer implements AutoCloseable {
         RemoteCommands commands = new RemoteCommands(ServerInfo.startedAt(0)).registerNumber("slots", config, SLOTS);
         commands.register("config.list", "- the options", arguments -> "{\"slot_count\": \"5\"}");
         CommandHandler.register(handlers, commands, Runnable::run);
-        server = NettyRpcServer.start(io, "127.0.0.1", 0, handlers, null, RpcLimits.DEFAULT);
+        server = NettyRpcServer.start(io, "127.0.0.1", 0, handlers, null, RpcLimits.DEFAULT, PortServices.RPC_ONLY);
         addApp("orders", 2);
     }
 

@@ -55,10 +55,6 @@ public final class OperationTracker {
         admin.loads().calls().metas().onStoreWait(keepsWaiting);
     }
 
-    public OperationId startLoad(LoadSource source) {
-        return startLoad(source, LoadConditions.none());
-    }
-
     public OperationId startLoad(LoadSource source, LoadConditions conditions) {
         return start(source, conditions, new ExportCheck()).id();
     }
@@ -149,10 +145,6 @@ public final class OperationTracker {
     }
 
     /** A rollback is followed as a load. */
-    public OperationId startRollback(String app, long generation) {
-        return startRollback(app, generation, false, false);
-    }
-
     public OperationId startRollback(String app, long generation, boolean keepsWrites, boolean force) {
         StartBulkLoadResponse reply = await(admin.loads().sendRollback(app, generation, keepsWrites, force));
         return new OperationId(app, reply.getAppId(), reply.getLoadId());

@@ -16,6 +16,7 @@ import dev.sluice.common.rpc.RpcLimits;
 import dev.sluice.common.rpc.ServerIdentity;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.rpc.server.NettyRpcServer;
+import dev.sluice.common.rpc.server.PortServices;
 import dev.sluice.common.rpc.transport.RpcIo;
 import dev.sluice.wire.Blob;
 import dev.sluice.wire.admin.ClusterInfoResponse;
@@ -169,7 +170,10 @@ class ReusedAddressTest {
     private void start(String name, int port, @Nullable Supplier<String> cluster, RpcHandlers handlers) {
         Supplier<ServerIdentity> identity =
                 cluster == null ? null : () -> new ServerIdentity(cluster.get(), new HostPort("127.0.0.1", 1), 1);
-        servers.put(name, NettyRpcServer.start(io, "127.0.0.1", port, handlers, identity, RpcLimits.DEFAULT));
+        servers.put(
+                name,
+                NettyRpcServer.start(
+                        io, "127.0.0.1", port, handlers, identity, RpcLimits.DEFAULT, PortServices.RPC_ONLY));
     }
 
     private NettyRpcServer server(String name) {

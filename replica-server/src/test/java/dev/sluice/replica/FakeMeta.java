@@ -11,6 +11,7 @@ import dev.sluice.common.rpc.RpcStream;
 import dev.sluice.common.rpc.ServerIdentity;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.rpc.server.NettyRpcServer;
+import dev.sluice.common.rpc.server.PortServices;
 import dev.sluice.common.rpc.transport.RpcIo;
 import dev.sluice.wire.internal.AppDescription;
 import dev.sluice.wire.internal.BeatReply;
@@ -54,7 +55,13 @@ final class FakeMeta implements AutoCloseable {
         handlers.onStream(InternalRpcs.NODE_STREAM, Access.SERVERS, (caller, stream) -> new Session(stream));
         HostPort[] self = new HostPort[1];
         server = NettyRpcServer.start(
-                io, "127.0.0.1", 0, handlers, () -> new ServerIdentity(CLUSTER, self[0], 1), RpcLimits.DEFAULT);
+                io,
+                "127.0.0.1",
+                0,
+                handlers,
+                () -> new ServerIdentity(CLUSTER, self[0], 1),
+                RpcLimits.DEFAULT,
+                PortServices.RPC_ONLY);
         self[0] = server.address();
     }
 

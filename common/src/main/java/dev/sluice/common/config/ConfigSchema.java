@@ -55,13 +55,9 @@ public final class ConfigSchema {
         return options;
     }
 
-    /** Generates an INI file with every option at its default, preceded by its documentation. */
-    public String toIni() {
-        return toIni(Map.of());
-    }
-
     /**
-     * Generates the INI file with the given values, keyed by {@code section.name}. Each {@code [kind.<name>]} section that has a value is
+     * Generates an INI file with every option and its documentation. The values, keyed by {@code section.name}, replace defaults.
+     * Each {@code [kind.<name>]} section that has a value is
      * written; a kind without any gets a commented-out template.
      */
     public String toIni(Map<String, String> values) {

@@ -76,10 +76,6 @@ public record NodeView(List<TextTable> shown) {
         static final Release UNKNOWN = new Release("", "");
     }
 
-    public TextTable[] tables() {
-        return shown.toArray(TextTable[]::new);
-    }
-
     private static TextTable summary(Map<HostPort, NodeStatus> nodes) {
         long alive = nodes.values().stream().filter(NodeStatus.NS_ALIVE::equals).count();
         return TextTable.facts("summary")

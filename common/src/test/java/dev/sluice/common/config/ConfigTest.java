@@ -316,7 +316,7 @@ class ConfigTest {
 
     @Test
     void theAnnotatedFileOfAllOptionsReadsAsTheDefaults() throws IOException {
-        String ini = SCHEMA.toIni();
+        String ini = SCHEMA.toIni(Map.of());
         Config config = load(ini);
 
         for (Option<?> option : SCHEMA.options()) {

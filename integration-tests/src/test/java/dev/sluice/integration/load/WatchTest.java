@@ -8,6 +8,7 @@ import dev.sluice.client.AdminClient;
 import dev.sluice.client.CheckpointSource;
 import dev.sluice.client.CheckpointStatus;
 import dev.sluice.client.CompactionOptions;
+import dev.sluice.client.LoadConditions;
 import dev.sluice.client.LoadSource;
 import dev.sluice.client.LoadStatus;
 import dev.sluice.client.OperationId;
@@ -97,7 +98,7 @@ final class WatchTest {
     @Test
     void aLoadKeepsItsResultWhenItIsReplacedOrCleared() throws Exception {
         LoadSource source = prepare("twice");
-        OperationId first = tracker.startLoad(source);
+        OperationId first = tracker.startLoad(source, LoadConditions.none());
         cluster.awaitEnd("twice", BulkLoadStatus.BLS_SUCCEED);
         Supplier<LoadStatus> found = tracker.followLoad(OperationId.latestOf("twice"));
         assertThat(found.get().status()).isEqualTo(BulkLoadStatus.BLS_SUCCEED);
@@ -105,14 +106,14 @@ final class WatchTest {
         OperationId second;
         cluster.hold(LoadCluster.BEFORE_PUBLISH);
         try {
-            second = tracker.startLoad(source);
+            second = tracker.startLoad(source, LoadConditions.none());
             assertThat(found.get().status()).isEqualTo(BulkLoadStatus.BLS_SUCCEED);
             cluster.control("twice", BulkLoadControlType.BLC_CANCEL);
         } finally {
             cluster.release(LoadCluster.BEFORE_PUBLISH);
         }
         assertThat(result(second)).isEqualTo(BulkLoadStatus.BLS_CANCELED);
-        assertThat(result(tracker.startLoad(source))).isEqualTo(BulkLoadStatus.BLS_SUCCEED);
+        assertThat(result(tracker.startLoad(source, LoadConditions.none()))).isEqualTo(BulkLoadStatus.BLS_SUCCEED);
         assertThatThrownBy(tracker.followLoad(new OperationId("twice", first.appId(), first.id() - 1))::get)
                 .hasMessageContaining("of app 'twice' is unknown: a newer load");
         admin.clearBulkLoad("twice");
@@ -129,11 +130,11 @@ final class WatchTest {
         var unused = prepare("rolled");
         LoadSource replace = LoadCluster.source(
                 "rolled", OneboxLayout.PROVIDER, directory.resolve("sets").toString(), LoadMode.REPLACE);
-        assertThat(result(tracker.startLoad(replace))).isEqualTo(BulkLoadStatus.BLS_SUCCEED);
+        assertThat(result(tracker.startLoad(replace, LoadConditions.none()))).isEqualTo(BulkLoadStatus.BLS_SUCCEED);
         OperationId dropped;
         cluster.hold(LoadCluster.BEFORE_PUBLISH);
         try {
-            dropped = tracker.startRollback("rolled", 0);
+            dropped = tracker.startRollback("rolled", 0, false, false);
             reuseName("rolled");
             admin.dropApp("rolled-renamed", 0);
         } finally {

@@ -108,7 +108,7 @@ class TlsTest {
 
     @Test
     void tlsClientErrorNamesAPlaintextServer() {
-        server = NettyRpcServer.start(io, "127.0.0.1", 0, echo(), null, RpcLimits.DEFAULT);
+        server = NettyRpcServer.start(io, "127.0.0.1", 0, echo(), null, RpcLimits.DEFAULT, PortServices.RPC_ONLY);
 
         assertThatThrownBy(() -> sendCommand("hello", TlsSettings.trusting(authority.trusted())))
                 .hasMessageContaining(server.address() + ": TLS handshake failed");

@@ -25,6 +25,7 @@ import dev.sluice.replica.compaction.CompactionSlots;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.disk.DataDirectory;
 import dev.sluice.replica.disk.DiskWatch;
+import dev.sluice.replica.disk.FileDescriptorBudget;
 import dev.sluice.replica.disk.ReadPool;
 import dev.sluice.replica.disk.ReadProbe;
 import dev.sluice.replica.driver.Replica;
@@ -262,7 +263,8 @@ final class SimulatedNode {
     }
 
     private void boot(SimulatedProcess process, Invariants invariants) throws IOException {
-        DataDirectories disks = DataDirectories.open(machine.disk(), DATA, AVAILABLE_PERCENT_MIN);
+        DataDirectories disks = DataDirectories.open(
+                machine.disk(), DATA, AVAILABLE_PERCENT_MIN, FileDescriptorBudget.unlimited(), Map.of());
         List<Path> usable = disks.usable().stream().map(DataDirectory::path).toList();
         NodeIdentity begun = NodeIdentity.startIncarnation(
                 machine.disk(),

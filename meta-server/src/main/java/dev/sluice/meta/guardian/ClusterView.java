@@ -20,10 +20,6 @@ public record ClusterView(
         SortedMap<HostPort, NodeView> nodes,
         Function<Gpid, List<String>> setAsideCopies,
         CopyEvidence evidence) {
-    /** Creates a view in which no copy is set aside. */
-    public ClusterView(long wallMs, SortedMap<HostPort, NodeView> nodes) {
-        this(wallMs, nodes, gpid -> List.of(), CopyEvidence.NONE);
-    }
 
     /** The node's status; {@code DEAD} for an unknown node. */
     public NodeLiveness liveness(HostPort node) {

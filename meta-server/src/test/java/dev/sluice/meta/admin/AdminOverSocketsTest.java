@@ -9,6 +9,7 @@ import dev.sluice.common.rpc.Rpc;
 import dev.sluice.common.rpc.RpcLimits;
 import dev.sluice.common.rpc.client.NettyRpcClient;
 import dev.sluice.common.rpc.server.NettyRpcServer;
+import dev.sluice.common.rpc.server.PortServices;
 import dev.sluice.common.rpc.transport.RpcIo;
 import dev.sluice.common.time.ThreadEventLoop;
 import dev.sluice.meta.journal.testing.InMemoryJournal;
@@ -42,7 +43,13 @@ class AdminOverSocketsTest {
     private final RpcIo io = RpcIo.start("admin-test", 1);
     private final NettyRpcClient client = new NettyRpcClient(io, null, RpcLimits.DEFAULT);
     private final NettyRpcServer server = NettyRpcServer.start(
-            io, "127.0.0.1", 0, AdminFixture.handlers(leader, AdminFixture.SELF), null, RpcLimits.DEFAULT);
+            io,
+            "127.0.0.1",
+            0,
+            AdminFixture.handlers(leader, AdminFixture.SELF),
+            null,
+            RpcLimits.DEFAULT,
+            PortServices.RPC_ONLY);
 
     @BeforeEach
     void lead() throws Exception {

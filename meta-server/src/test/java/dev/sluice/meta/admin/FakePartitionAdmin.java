@@ -4,6 +4,7 @@ import dev.sluice.common.Ballot;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.meta.guardian.ClusterView;
+import dev.sluice.meta.guardian.CopyEvidence;
 import dev.sluice.meta.guardian.Move;
 import dev.sluice.meta.guardian.NodeCapacity;
 import dev.sluice.meta.guardian.NodeLiveness;
@@ -16,6 +17,7 @@ import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Partition;
 import dev.sluice.wire.internal.AppSize;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -94,7 +96,7 @@ final class FakePartitionAdmin implements PartitionAdmin {
 
     @Override
     public ClusterView view(MetaState state) {
-        return new ClusterView(1_000_000, nodes);
+        return new ClusterView(1_000_000, nodes, any -> List.of(), CopyEvidence.NONE);
     }
 
     @Override

@@ -140,7 +140,7 @@ final class Clusters {
     }
 
     ClusterView view() {
-        return new ClusterView(NOW_MS, nodes);
+        return new ClusterView(NOW_MS, nodes, any -> List.of(), CopyEvidence.NONE);
     }
 
     /** Learners with signature 0, and nothing else. */

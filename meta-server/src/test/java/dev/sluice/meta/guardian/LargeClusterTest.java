@@ -145,7 +145,7 @@ class LargeClusterTest {
         Map<Gpid, Move> moves = new Balancer()
                 .plan(
                         created,
-                        new ClusterView(NOW_MS, nodes),
+                        new ClusterView(NOW_MS, nodes, any -> List.of(), CopyEvidence.NONE),
                         new BalanceConstraints(Map.of(), gpid -> false, 10_000, false, false));
 
         assertThat(moves).hasSizeBetween(1, 11);
@@ -200,7 +200,7 @@ class LargeClusterTest {
             NodeLiveness liveness = isDead.test(node) ? NodeLiveness.DEAD : NodeLiveness.LIVE;
             nodes.put(node, new NodeView(liveness, 1, Map.of(), false, "r" + rack(node), NodeCapacity.UNLIMITED));
         }
-        return new ClusterView(NOW_MS, nodes);
+        return new ClusterView(NOW_MS, nodes, any -> List.of(), CopyEvidence.NONE);
     }
 
     private static HostPort server(int number) {

@@ -316,7 +316,7 @@ public final class ModelCluster {
             node.prepared.forEach((gpid, prepared) -> replicas.put(gpid, replica(address, node, gpid, prepared)));
             views.put(address, new NodeView(node.liveness, 1, replicas, false, node.rack, node.capacity));
         });
-        return new ClusterView(wallMs, views);
+        return new ClusterView(wallMs, views, any -> List.of(), CopyEvidence.NONE);
     }
 
     private ReplicaView replica(HostPort address, Node node, Gpid gpid, long prepared) {

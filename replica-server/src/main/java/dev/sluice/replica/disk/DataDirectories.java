@@ -57,12 +57,6 @@ public final class DataDirectories {
         this.usable = usable;
     }
 
-    /** Opens the directories without a limit on open files. */
-    public static DataDirectories open(FileSystem files, List<DataDirectory> wanted, int availablePercentMin)
-            throws IOException {
-        return open(files, wanted, availablePercentMin, FileDescriptorBudget.unlimited(), Map.of());
-    }
-
     /**
      * Creates missing directories and probes each with a test write. Throws if none is usable.
      *

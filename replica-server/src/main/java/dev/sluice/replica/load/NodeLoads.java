@@ -134,12 +134,8 @@ public final class NodeLoads implements ReplicaLoads.Factory, AutoCloseable {
      * @param workers run entire downloads, and verification
      * @param deleter runs deletions
      * @param readers run reads from the stores
+     * @param sleeper how a worker waits for its download slot
      */
-    public NodeLoads(World world, DownloadOptions options, Executor workers, Executor deleter, Executor readers) {
-        this(world, options, workers, deleter, readers, StopSignal::sleep);
-    }
-
-    /** Also controls how a worker waits for its download slot. */
     public NodeLoads(
             World world,
             DownloadOptions options,

@@ -74,11 +74,6 @@ public final class MutationCodec {
         }
     }
 
-    /** Deserializes a mutation. Throws {@link IllegalArgumentException} if the bytes are invalid. */
-    public static Mutation decode(byte[] bytes) {
-        return decode(bytes, 0, bytes.length);
-    }
-
     /** Deserializes a mutation from an array range. Throws {@link IllegalArgumentException} if the bytes are invalid. */
     public static Mutation decode(byte[] bytes, int offset, int length) {
         var wire = new dev.sluice.wire.internal.Mutation();

@@ -2,7 +2,6 @@ package dev.sluice.replica.replication;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The result of handling an event.
@@ -31,9 +30,5 @@ public record Step(Role next, List<Effect> effects, String why) {
         List<Effect> all = new ArrayList<>(before);
         all.addAll(effects);
         return new Step(next, all, why);
-    }
-
-    Step after(@Nullable Effect before) {
-        return before == null ? this : after(List.of(before));
     }
 }

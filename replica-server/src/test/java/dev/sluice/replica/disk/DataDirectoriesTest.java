@@ -57,7 +57,8 @@ class DataDirectoriesTest {
         Path deep = Path.of("/srv/sluice/data");
         CrashableFileSystem disk = new CrashableFileSystem();
 
-        DataDirectories.open(disk, List.of(new DataDirectory("data", deep)), 0);
+        DataDirectories.open(
+                disk, List.of(new DataDirectory("data", deep)), 0, FileDescriptorBudget.unlimited(), Map.of());
         disk.crash();
 
         assertThat(disk.isDirectory(deep)).isTrue();
@@ -182,7 +183,8 @@ class DataDirectoriesTest {
                     }
                     return method.invoke(files, arguments);
                 });
-        DataDirectories disks = DataDirectories.open(disk, List.of(ONE), 10);
+        DataDirectories disks =
+                DataDirectories.open(disk, List.of(ONE), 10, FileDescriptorBudget.unlimited(), Map.of());
         Logger logger = (Logger) LoggerFactory.getLogger(DataDirectories.class);
         ListAppender<ILoggingEvent> log = new ListAppender<>();
         log.start();
@@ -236,7 +238,7 @@ class DataDirectoriesTest {
     }
 
     private DataDirectories open() throws IOException {
-        return DataDirectories.open(files, List.of(ONE, TWO), 10);
+        return DataDirectories.open(files, List.of(ONE, TWO), 10, FileDescriptorBudget.unlimited(), Map.of());
     }
 
     private static DataDirectory place(

@@ -18,6 +18,7 @@ import dev.sluice.replica.atomic.RowReader;
 import dev.sluice.replica.compaction.CompactionSlots;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.disk.DataDirectory;
+import dev.sluice.replica.disk.FileDescriptorBudget;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.EngineFactory;
@@ -149,7 +150,7 @@ public final class OneNode implements Replicas.Listener {
         for (DataDirectory each : directories) {
             files.setCapacityBytes(each.path(), 10_000_000);
         }
-        disks = DataDirectories.open(files, List.of(directories), 10);
+        disks = DataDirectories.open(files, List.of(directories), 10, FileDescriptorBudget.unlimited(), Map.of());
         receiveHeartbeatReply();
         replicas = start(false);
     }
@@ -184,7 +185,7 @@ public final class OneNode implements Replicas.Listener {
             closed.join();
         }
         reports.clear();
-        disks = DataDirectories.open(files, List.of(directories), 10);
+        disks = DataDirectories.open(files, List.of(directories), 10, FileDescriptorBudget.unlimited(), Map.of());
         replicas = start(mayLackReplicas);
     }
 

@@ -20,6 +20,7 @@ import dev.sluice.replica.checkpoint.NodeCheckpoints;
 import dev.sluice.replica.compaction.CompactionSlots;
 import dev.sluice.replica.disk.DataDirectories;
 import dev.sluice.replica.disk.DataDirectory;
+import dev.sluice.replica.disk.FileDescriptorBudget;
 import dev.sluice.replica.driver.NoLoads;
 import dev.sluice.replica.driver.NoNetwork;
 import dev.sluice.replica.driver.OneNode;
@@ -304,7 +305,8 @@ public final class ReplicasTest {
 
     private static DataDirectories disks(FileSystem files) {
         try {
-            return DataDirectories.open(files, List.of(new DataDirectory("data", DATA)), 0);
+            return DataDirectories.open(
+                    files, List.of(new DataDirectory("data", DATA)), 0, FileDescriptorBudget.unlimited(), Map.of());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

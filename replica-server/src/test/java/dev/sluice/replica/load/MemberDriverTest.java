@@ -15,6 +15,7 @@ import dev.sluice.bulkload.load.wire.LoadWire;
 import dev.sluice.bulkload.repack.SstRepacker;
 import dev.sluice.bulkload.store.BlockStores;
 import dev.sluice.bulkload.transfer.DownloadOptions;
+import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.config.Config;
@@ -651,7 +652,8 @@ final class MemberDriverTest {
     }
 
     private NodeLoads node(BlockStores stores, Config config, Executor workers, Executor deleter) {
-        return new NodeLoads(world(stores, config), DownloadOptions.DEFAULTS, workers, deleter, Runnable::run);
+        return new NodeLoads(
+                world(stores, config), DownloadOptions.DEFAULTS, workers, deleter, Runnable::run, StopSignal::sleep);
     }
 
     private NodeLoads.World world(BlockStores stores, Config config) {

@@ -21,6 +21,7 @@ import dev.sluice.bulkload.store.testing.StoreFault;
 import dev.sluice.bulkload.transfer.DownloadOptions;
 import dev.sluice.bulkload.transfer.TransferSlots;
 import dev.sluice.bulkload.verify.Md5;
+import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.config.Config;
 import dev.sluice.common.data.StoredKey;
@@ -304,7 +305,8 @@ final class PrefetcherTest {
                 new DownloadOptions(1 << 20, 1, 1, 0, DownloadOptions.DEFAULTS.reserveBytes(), false, 0),
                 time::execute,
                 time::execute,
-                Runnable::run);
+                Runnable::run,
+                StopSignal::sleep);
         FakeTarget target = new FakeTarget(time, SELF, directory.resolve("load"));
         target.role = RoleName.SECONDARY;
         replica = new MemberDriver(target, node);

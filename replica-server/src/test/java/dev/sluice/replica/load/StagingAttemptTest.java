@@ -56,6 +56,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -174,7 +175,12 @@ final class StagingAttemptTest {
         };
         try (BlockStores stores = new BlockStores(List.of(BlockService.of("local", "local_service", "")));
                 NodeLoads node = new NodeLoads(
-                        world(files, stores), DownloadOptions.DEFAULTS, workers, Runnable::run, Runnable::run)) {
+                        world(files, stores),
+                        DownloadOptions.DEFAULTS,
+                        workers,
+                        Runnable::run,
+                        Runnable::run,
+                        StopSignal::sleep)) {
             end(work(node, files, manifest), attempt -> attempt.startFetch(NOT_PREFETCHED, SlotGate.OPEN));
             assertThat(heard).containsExactly("failed, of the node: /replica/load/7: unable to create native thread");
         }
@@ -311,7 +317,9 @@ final class StagingAttemptTest {
             writer.finish();
         }
         return new SstFile(
-                new SstFileName(name), Files.size(file), Md5.of(new LocalFileSystem(), file, new StopSignal()));
+                new SstFileName(name),
+                Files.size(file),
+                Md5.of(new LocalFileSystem(), file, new CRC32C(), new StopSignal()));
     }
 
     private Manifest storeManifest(List<SstFile> files) throws IOException {

@@ -61,7 +61,7 @@ final class MutationCodecTest {
 
     @Test
     void invalidBytesAreRejected() {
-        assertThatThrownBy(() -> MutationCodec.decode(new byte[] {1, 2, 3}))
+        assertThatThrownBy(() -> MutationCodec.decode(new byte[] {1, 2, 3}, 0, 3))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 
@@ -93,7 +93,8 @@ final class MutationCodecTest {
 
     private static Change decoded(Change change) {
         Mutation mutation = new Mutation(5, new Ballot(3), 1234, change);
-        Mutation back = MutationCodec.decode(MutationCodec.encode(mutation));
+        byte[] encoded = MutationCodec.encode(mutation);
+        Mutation back = MutationCodec.decode(encoded, 0, encoded.length);
         assertThat(back.decree()).isEqualTo(5);
         assertThat(back.ballot()).isEqualTo(new Ballot(3));
         assertThat(back.timestampUs()).isEqualTo(1234);

@@ -22,12 +22,11 @@ public final class TableRows {
     private final IndexReader index;
     private final BlockEntries rows = new BlockEntries();
 
-    /** Positions the iterator before the first block. The caller closes the file. */
-    public TableRows(FileSystem.File file) throws IOException, UnsupportedTableLayoutException {
-        this(file, false);
-    }
-
-    /** @param verifiesChecksums of all blocks but the filter. A mismatch counts as an unsupported layout, which RocksDB then diagnoses */
+    /**
+     * Positions the iterator before the first block. The caller closes the file.
+     *
+     * @param verifiesChecksums of all blocks but the filter. A mismatch counts as an unsupported layout, which RocksDB then diagnoses
+     */
     public TableRows(FileSystem.File file, boolean verifiesChecksums)
             throws IOException, UnsupportedTableLayoutException {
         blocks = new BlockReader(file::read, file.size(), READ_BYTES, verifiesChecksums);

@@ -106,7 +106,7 @@ class TableRowsTest {
     private static List<ByteBuffer> read(Path path) throws Exception {
         List<ByteBuffer> found = new ArrayList<>();
         try (FileSystem.File file = new LocalFileSystem().openForRead(path)) {
-            TableRows rows = new TableRows(file);
+            TableRows rows = new TableRows(file, false);
             while (rows.nextBlock()) {
                 while (rows.nextRow()) {
                     int value = rows.valueOffset();

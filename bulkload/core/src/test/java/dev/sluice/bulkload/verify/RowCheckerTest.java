@@ -69,7 +69,7 @@ class RowCheckerTest {
     private static String verdict(FileSystem.File file, boolean byEntity) throws IOException {
         RowChecker checker = new RowChecker("rows.sst", REQUEST, null);
         try {
-            TableRows rows = new TableRows(file);
+            TableRows rows = new TableRows(file, false);
             while (rows.nextBlock()) {
                 if (byEntity) {
                     checker.checkBlock(rows);

@@ -64,10 +64,6 @@ record S3Settings(
     private static final Pattern REGION = Pattern.compile("[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?");
 
     /** Parses the arguments. Throws {@link IllegalArgumentException} naming the section, the argument and the expected value. */
-    static S3Settings of(BlockService service) {
-        return of(service, Optional.empty());
-    }
-
     static S3Settings of(BlockService service, Optional<VendedCredentials> vended) {
         Arguments args = Arguments.parse(service);
         Optional<URI> endpoint = args.endpoint();

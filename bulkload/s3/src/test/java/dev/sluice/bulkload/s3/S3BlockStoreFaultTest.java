@@ -30,6 +30,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -422,7 +423,8 @@ class S3BlockStoreFaultTest {
         store.close();
         String args = "bucket=sets region=r credentials_file=" + credentials + " endpoint=http://store.test:"
                 + server.getAddress().getPort();
-        store = new S3BlockStore(S3Settings.of(BlockService.of("faulty", S3BlockStoreType.NAME, args)), lookups());
+        store = new S3BlockStore(
+                S3Settings.of(BlockService.of("faulty", S3BlockStoreType.NAME, args), Optional.empty()), lookups());
     }
 
     private HostLookups lookups() {
@@ -442,7 +444,8 @@ class S3BlockStoreFaultTest {
         "Received fatal alert: protocol_version, PERMANENT"
     })
     void aTlsErrorIsPermanentOnlyIfTheConfigurationCausesIt(String message, Kind kind) {
-        S3Settings settings = S3Settings.of(BlockService.of("tls", S3BlockStoreType.NAME, "bucket=sets"));
+        S3Settings settings =
+                S3Settings.of(BlockService.of("tls", S3BlockStoreType.NAME, "bucket=sets"), Optional.empty());
         assertThat(new S3Failures(settings, lookups())
                         .of("file", new SSLException(message))
                         .kind())

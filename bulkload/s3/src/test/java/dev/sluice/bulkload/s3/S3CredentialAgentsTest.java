@@ -21,6 +21,7 @@ import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -133,7 +134,8 @@ class S3CredentialAgentsTest {
     /** Only builds the client, which sends nothing to a bucket. */
     @Test
     void anOutageOfTheInstanceMetadataServiceDoesNotDecideTheRegion() throws Exception {
-        S3Settings settings = S3Settings.of(BlockService.of("lake", S3BlockStoreType.NAME, "bucket=sets"));
+        S3Settings settings =
+                S3Settings.of(BlockService.of("lake", S3BlockStoreType.NAME, "bucket=sets"), Optional.empty());
         set("aws.region", "");
         try (S3ClientSource clients = new S3ClientSource(settings, new HostLookups(InetAddress::getAllByName))) {
             instanceStatus = 503;

@@ -19,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -176,7 +177,7 @@ class S3CredentialsTest {
     }
 
     private static S3Settings settings(String args) {
-        return S3Settings.of(BlockService.of("lake", S3BlockStoreType.NAME, "bucket=sets" + args));
+        return S3Settings.of(BlockService.of("lake", S3BlockStoreType.NAME, "bucket=sets" + args), Optional.empty());
     }
 
     private static String accessKeyId(String args) {

@@ -25,7 +25,7 @@ class S3SettingsTest {
     Path directory;
 
     private static S3Settings settings(String args) {
-        return S3Settings.of(BlockService.of("backup", S3BlockStoreType.NAME, args));
+        return S3Settings.of(BlockService.of("backup", S3BlockStoreType.NAME, args), Optional.empty());
     }
 
     @Test

@@ -65,19 +65,9 @@ public final class NettyRpcServer implements AutoCloseable {
      * Binds the port and starts serving. Port 0 picks a free port.
      *
      * @param identity supplies this server's identity for each incoming hello; null if it accepts no connections from servers
+     * @param services the HTTP service, metrics, TLS mode and authorization
      * @throws RpcException {@code ERR_ADDRESS_ALREADY_USED} if the address cannot be bound
      */
-    public static NettyRpcServer start(
-            RpcIo io,
-            String bindHost,
-            int port,
-            RpcHandlers handlers,
-            @Nullable Supplier<ServerIdentity> identity,
-            RpcLimits limits) {
-        return start(io, bindHost, port, handlers, identity, limits, PortServices.RPC_ONLY);
-    }
-
-    /** Starts a server that also has the given HTTP service, metrics, TLS mode and authorization. */
     public static NettyRpcServer start(
             RpcIo io,
             String bindHost,

@@ -117,7 +117,8 @@ class HelloAndStreamTest {
                 0,
                 handlers,
                 () -> new ServerIdentity(serverCluster, new HostPort("127.0.0.1", 34601), 1, serverFormat),
-                LIMITS);
+                LIMITS,
+                PortServices.RPC_ONLY);
         client = new NettyRpcClient(io, () -> new ServerIdentity(clientCluster, ALICE, 17), LIMITS);
     }
 

@@ -69,7 +69,7 @@ class NettyRpcTest {
                         Access.CLIENTS,
                         (caller, header, id, responder) -> cleared.add(id.number()))
                 .on(HELD, Access.CLIENTS, (caller, header, key, responder) -> held.add(responder));
-        server = NettyRpcServer.start(io, "127.0.0.1", 0, handlers, null, RpcLimits.DEFAULT);
+        server = NettyRpcServer.start(io, "127.0.0.1", 0, handlers, null, RpcLimits.DEFAULT, PortServices.RPC_ONLY);
         address = server.address();
         client = new NettyRpcClient(io, null, RpcLimits.DEFAULT);
     }
@@ -168,7 +168,8 @@ class NettyRpcTest {
         assertThat(errorOf(client.call(address, DataRpcs.GET, HEADER, key(1))))
                 .isEqualTo(ErrorCode.ERR_NETWORK_FAILURE);
 
-        server = NettyRpcServer.start(io, "127.0.0.1", address.port(), handlers, null, RpcLimits.DEFAULT);
+        server = NettyRpcServer.start(
+                io, "127.0.0.1", address.port(), handlers, null, RpcLimits.DEFAULT, PortServices.RPC_ONLY);
 
         assertThat(client.call(address, DataRpcs.GET, HEADER, key(2)).join().getValue())
                 .isEqualTo(key(2));
@@ -302,7 +303,13 @@ class NettyRpcTest {
                         (caller, header, key, responder) ->
                                 responder.reply(new ReadResponse().setValue(Blob.of(new byte[5000]))));
         try (NettyRpcServer small = NettyRpcServer.start(
-                io, "127.0.0.1", 0, long_, null, new RpcLimits(1024, 1 << 16, 1 << 14, 3, 60_000))) {
+                io,
+                "127.0.0.1",
+                0,
+                long_,
+                null,
+                new RpcLimits(1024, 1 << 16, 1 << 14, 3, 60_000),
+                PortServices.RPC_ONLY)) {
             assertThat(errorOf(client.call(small.address(), DataRpcs.GET, HEADER, key(1))))
                     .isEqualTo(ErrorCode.ERR_INVALID_DATA);
         }

@@ -80,7 +80,13 @@ class ServerBehaviourTest {
                 });
         io = RpcIo.start("test", 2);
         server = NettyRpcServer.start(
-                io, "127.0.0.1", 0, handlers, null, new RpcLimits(FRAME_MAX, 1 << 16, 1 << 14, 100, 1000));
+                io,
+                "127.0.0.1",
+                0,
+                handlers,
+                null,
+                new RpcLimits(FRAME_MAX, 1 << 16, 1 << 14, 100, 1000),
+                PortServices.RPC_ONLY);
         address = server.address();
     }
 
@@ -266,7 +272,8 @@ class ServerBehaviourTest {
                         DataRpcs.BATCH_GET,
                         Access.CLIENTS,
                         (caller, header, request, responder) -> responder.fail(ErrorCode.ERR_OBJECT_NOT_FOUND));
-        try (NettyRpcServer other = NettyRpcServer.start(io, "127.0.0.1", 0, more, null, RpcLimits.DEFAULT);
+        try (NettyRpcServer other =
+                        NettyRpcServer.start(io, "127.0.0.1", 0, more, null, RpcLimits.DEFAULT, PortServices.RPC_ONLY);
                 RawConnection connection = new RawConnection(other.address())) {
             connection.send(frame(DataRpcs.BATCH_GET.taskCode(), args), frame(DataRpcs.BATCH_GET.taskCode(), nested));
 
@@ -312,7 +319,13 @@ class ServerBehaviourTest {
         });
         int requests = 2000;
         try (NettyRpcServer other = NettyRpcServer.start(
-                        io, "127.0.0.1", 0, more, null, new RpcLimits(FRAME_MAX, 1 << 16, 1 << 14, 100, 1000));
+                        io,
+                        "127.0.0.1",
+                        0,
+                        more,
+                        null,
+                        new RpcLimits(FRAME_MAX, 1 << 16, 1 << 14, 100, 1000),
+                        PortServices.RPC_ONLY);
                 RawConnection greedy = new RawConnection(other.address())) {
             Thread sender = new Thread(() -> {
                 try {
@@ -341,7 +354,13 @@ class ServerBehaviourTest {
     @Test
     void aPortInUseIsRefusedByName() {
         assertThatThrownBy(() -> NettyRpcServer.start(
-                        io, "127.0.0.1", address.port(), new RpcHandlers(), null, RpcLimits.DEFAULT))
+                        io,
+                        "127.0.0.1",
+                        address.port(),
+                        new RpcHandlers(),
+                        null,
+                        RpcLimits.DEFAULT,
+                        PortServices.RPC_ONLY))
                 .isInstanceOf(RpcException.class)
                 .hasMessageContaining(address.toString());
     }

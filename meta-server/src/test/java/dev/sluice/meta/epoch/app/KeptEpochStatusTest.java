@@ -7,6 +7,7 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.meta.epoch.app.KeptEpochStatus.State;
 import dev.sluice.meta.guardian.ClusterView;
+import dev.sluice.meta.guardian.CopyEvidence;
 import dev.sluice.meta.guardian.Guardian;
 import dev.sluice.meta.guardian.GuardianPlan;
 import dev.sluice.meta.guardian.LearnerAdmission;
@@ -92,7 +93,8 @@ class KeptEpochStatusTest {
                         List.of()),
                 new MaxReplicaCountSet(1, 1)));
         NodeView live = new NodeView(NodeLiveness.LIVE, 1, Map.of());
-        ClusterView view = new ClusterView(0, new TreeMap<>(Map.of(FIRST, live, SECOND, live)));
+        ClusterView view = new ClusterView(
+                0, new TreeMap<>(Map.of(FIRST, live, SECOND, live)), any -> List.of(), CopyEvidence.NONE);
 
         GuardianPlan plan = new Guardian(0, LearnerAdmission.ANY, kept::findOnlyCopy, 2)
                 .plan(state, List.of(GPID), view, PendingChanges.NONE);

@@ -580,10 +580,6 @@ public final class InputBytes implements AutoCloseable {
             super(in);
         }
 
-        long count() {
-            return count;
-        }
-
         @Override
         public int read() throws IOException {
             int read = in.read();
