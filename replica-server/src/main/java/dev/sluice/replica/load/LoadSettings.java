@@ -48,7 +48,7 @@ public final class LoadSettings {
             .range(1, 100_000)
             .doc("""
                     If a partition has more files than this, averaging under 32 MiB, they are merged into files of at least 64 MiB before \
-                    ingestion, because ingestion blocks writes to the partition for about 0.5 ms per file. Merging \
+                    ingestion, because ingestion blocks writes to the partition longer with each file. Merging \
                     needs disk space for a second copy of the partition's files until the load ends. Without that \
                     space, the files are ingested unmerged.""")
             .mutable();
