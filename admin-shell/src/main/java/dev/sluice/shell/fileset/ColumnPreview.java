@@ -102,6 +102,9 @@ record ColumnPreview(ParseResult given, InputSample sample) {
             added.add(
                     option(sample.columns().size() == 1 || hasAny(given, "--sort-key") ? "--value" : "--fields", "*"));
         }
+        if (!hasAny(given, "--ttl", "--ttl-seconds", "--expire-at") && hasColumn(Columns.DEFAULTS.ttlSeconds())) {
+            out.println("The column ttl makes its records expire: add --ttl='' if it is data.");
+        }
         addUnlessGiven(added, "--app", appName());
         boolean loads = given.commandSpec().name().equals("load");
         if (!loads) {

@@ -153,6 +153,15 @@ final class FirstLoadTest {
                 .contains("ttl 60 s");
     }
 
+    @Test
+    void aTtlColumnIsToldApartFromDataAndFromSeconds() throws Exception {
+        Path file = write("a.csv", "id,TTL,value\n1,5,2\n");
+
+        assertThat(run(0, "load", file, "--preview")).contains("makes its records expire");
+        assertThat(run(0, "load", file, "--preview", "--ttl=")).doesNotContain("expire");
+        assertThat(build(1, file, "--ttl=3600")).contains("--ttl-seconds=3600");
+    }
+
     private Path write(String name, String text) throws Exception {
         return Files.writeString(directory.resolve(name), text.replace('`', '"'));
     }

@@ -288,7 +288,7 @@ final class ClusterChecks {
                         + (health.readUnhealthy() > 0
                                 ? "run 'ls -d' in the shell: it shows which partitions wait for a server or for your decision"
                                 : "wait until the replicas are rebuilt: 'app " + name
-                                        + " -d' in the shell shows the affected partitions"));
+                                        + " -d' in the shell shows the affected partitions. Each replica of a partition needs its own server"));
     }
 
     /** Reports a failed request. Access denied means that the server is running, so it gets different advice than no response. */

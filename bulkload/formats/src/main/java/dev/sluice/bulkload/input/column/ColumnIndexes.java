@@ -238,6 +238,9 @@ public record ColumnIndexes(
                 ? "specify columns by number, starting at 1, e.g. " + example(option, 1)
                 : "named " + formatForMessage(names) + ". To select another column, use " + example(option, "<column>")
                         + NO_HEADER_ADVICE;
+        if (role.equals("ttl") && isNumber(column)) {
+            found += ". To give every row that TTL, use --ttl-seconds=" + column;
+        }
         throw new IOException("the input has no column " + column + " for the " + role + ": it has "
                 + CountFormat.of(count, "column") + ", " + found);
     }
