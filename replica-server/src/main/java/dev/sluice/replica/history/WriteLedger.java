@@ -50,6 +50,10 @@ public final class WriteLedger implements ServingPeriods {
      * updates the engine's counter and its last write times.
      */
     private static Changes writesSinceStored(Period open, HistoryStatus engine) {
+        if (engine.currentGeneration().writes() == 0) {
+            // After a failover to a slower clock, a write from before the history may have a time within this period.
+            return Changes.NONE;
+        }
         long storedRows = open.changes().writes() + open.changes().mergedRows();
         long lastWriteMs = engine.lastWriteMs();
         long lastGuardedMs = engine.guardedWrites().lastMs();

@@ -78,6 +78,12 @@ final class NewerDataTest {
         noLoadOrRollbackUndoesNewerData(720_000_082);
     }
 
+    /** The history restarts on a clock that is behind the last unrecorded write. */
+    @Test
+    void aWriteWithALaterTimeThanTheNextReplaceDoesNotBlockItsRollback() throws InterruptedException {
+        noLoadOrRollbackUndoesNewerData(820_000_926);
+    }
+
     @Test
     void aFieldThatWasNotVisibleWhenItsEntityWasDeletedStaysDeleted() throws InterruptedException {
         try (Run run = new Run(0)) {
