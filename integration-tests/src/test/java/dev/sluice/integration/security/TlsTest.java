@@ -295,7 +295,8 @@ class TlsTest {
 
     private String send(NettyRpcClient client, String text) throws Exception {
         Command command = new Command(text, List.of());
-        return client.call(server.address(), AdminRpcs.REMOTE_COMMAND, RequestHeader.toServer(20_000), command)
+        // Without the optimizing compiler, the JDK needs seconds of CPU time to encrypt a long message.
+        return client.call(server.address(), AdminRpcs.REMOTE_COMMAND, RequestHeader.toServer(120_000), command)
                 .get()
                 .text();
     }
