@@ -209,9 +209,15 @@ public final class GroupMembership {
                         && member.silentMs() <= options.joinSilentMsMax());
     }
 
-    /** The members' client addresses. */
+    /** The members' client addresses. Unlike {@link #all}, it needs no open log, so a starting server can call it. */
     public List<HostPort> addresses() {
-        return all().stream().map(Member::clients).toList();
+        RaftServer.Division division = division();
+        return division == null
+                ? List.of()
+                : division.getRaftConf().getCurrentPeers().stream()
+                        .map(peer -> peer.getId().equals(division.getId()) ? own().clients() : clientsOf(peer))
+                        .sorted()
+                        .toList();
     }
 
     /** The client address of the member with the given id, if known. */
