@@ -308,7 +308,11 @@ public final class ReplicaServer implements AutoCloseable {
         OpenAccessWarning.warn(own.listenIp(), address, tls, access);
         stream = closeOnShutdown(wired.stream());
         wired.health().onHung(partitions -> engines.setBlockedEngines(partitions.size()));
-        wired.health().probePeers(rpc);
+        // On threads that clients keep busy, the probes would be late at both ends, like those of a bad link.
+        RpcIo probeIo = closeOnShutdown(RpcIo.start("replica-links-" + address.port(), 1));
+        NettyRpcClient probes = closeOnShutdown(
+                new NettyRpcClient(probeIo, serverIdentity, RpcLimits.DEFAULT, tls.forOwnConnections()));
+        wired.health().probePeers(probes);
         wired.health().start();
         wired.startMeasuringApps().run();
         wired.stream().start();
