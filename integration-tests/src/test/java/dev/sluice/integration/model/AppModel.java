@@ -45,6 +45,10 @@ final class AppModel {
 
     /** True if the last load was a replace, so that a rollback is the ordinary case. */
     private boolean isJustReplaced;
+    /** The contents and the as-of time of the last replace. */
+    private List<Object> lastExport = List.of();
+
+    private boolean isReloaded;
 
     /** A new app, or a restored one: an app checkpoint holds no kept generations. */
     AppModel(int keptMax, Contents contents) {
@@ -67,6 +71,11 @@ final class AppModel {
 
     boolean repeatsPreviousSet() {
         return Objects.equals(sets.get(generations.get(0)), sets.get(generations.get(1)));
+    }
+
+    /** True if the last replace repeated the one before it, and took the place of its generation. */
+    boolean isReloaded() {
+        return isReloaded;
     }
 
     int keptCount() {
@@ -109,6 +118,12 @@ final class AppModel {
             }
             case BEHIND -> oracle.mergeBehind(set, value -> false);
             case REPLACE -> {
+                List<Object> export = List.of(set, gone, time);
+                isReloaded = isJustReplaced && time != NewerDataOracle.NO_TIME && export.equals(lastExport);
+                lastExport = export;
+                if (isReloaded) {
+                    generations.remove(0);
+                }
                 generations.add(0, now());
                 sets.put(generations.get(0), Map.copyOf(loaded.rows()));
                 oracle.replace(generations.get(0), set, time);

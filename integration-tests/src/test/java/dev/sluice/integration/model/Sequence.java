@@ -791,6 +791,9 @@ final class Sequence {
         Set<Long> added = new TreeSet<>(cluster.generations(appId).get(0));
         generationIds.forEach(added::remove);
         assertThat(added).as("new generations").hasSizeLessThan(2);
+        if (!added.isEmpty() && model.isReloaded()) {
+            generationIds.remove(0);
+        }
         generationIds.addAll(0, added);
         generationIds.subList(model.keptCount() + 1, generationIds.size()).clear();
         eventually()
