@@ -50,9 +50,9 @@ enum Part {
             new Row("the same: cores of the gateway and three replica servers", "", "production, cores:"),
             new Row("the same: CPU ms per write", "", "CPU ms per write:")),
     BACKGROUND(
-            "large --parts=background --size=1803MiB",
+            "large --parts=background --size=601MiB",
             new Row(
-                    "replace 3 million entities under reads, time without the build",
+                    "replace 1 million entities under reads, time without the build",
                     "Kvrocks",
                     "duration of the replace ÷ Kvrocks.*:"),
             new Row(
