@@ -6,6 +6,7 @@ import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.internal.WriteOutcome;
 import dev.sluice.wire.internal.WriteTally;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -153,11 +154,18 @@ public final class WriteLedger implements ServingPeriods {
         if (publish.mode() == LoadMode.ROLLBACK && publish.rollbackTo() == current()) {
             return timeMs -> false; // the target lacks no write
         }
-        TreeMap<Long, Long> endsByStart = new TreeMap<>();
-        periods.stream()
+        List<Period> kept = periods.stream()
                 .filter(each -> each.countsFor(current())
                         || (publish.mode() == LoadMode.ROLLBACK && each.countsFor(publish.rollbackTo())))
-                .forEach(each -> endsByStart.merge(each.startMs(), each.endMs(), Math::max));
+                .sorted(Comparator.comparingLong(Period::startMs))
+                .toList();
+        // A write from a faster clock can give a period that starts within a later one, which it must not hide.
+        TreeMap<Long, Long> endsByStart = new TreeMap<>();
+        long endMs = 0;
+        for (Period each : kept) {
+            endMs = Math.max(endMs, each.endMs());
+            endsByStart.put(each.startMs(), endMs);
+        }
         return timeMs -> {
             Map.Entry<Long, Long> period = endsByStart.floorEntry(timeMs);
             return period != null && timeMs < period.getValue();

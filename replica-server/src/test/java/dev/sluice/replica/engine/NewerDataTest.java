@@ -84,6 +84,12 @@ final class NewerDataTest {
         noLoadOrRollbackUndoesNewerData(820_000_926);
     }
 
+    /** Such a write and an as-of time are both later than the clock of the publish. */
+    @Test
+    void aWriteFromAFasterClockDoesNotHideTheWritesOfTheNextGeneration() throws InterruptedException {
+        noLoadOrRollbackUndoesNewerData(820_001_800);
+    }
+
     @Test
     void aFieldThatWasNotVisibleWhenItsEntityWasDeletedStaysDeleted() throws InterruptedException {
         try (Run run = new Run(0)) {
