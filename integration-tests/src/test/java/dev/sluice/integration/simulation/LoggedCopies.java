@@ -15,10 +15,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Counts the disks that have written each mutation, by watching the logs instead of the protocol's replies. */
 final class LoggedCopies {
-    private record Id(Gpid gpid, long decree, Ballot ballot, long timestampUs) {}
+    private record Id(Gpid gpid, long decree, Ballot ballot, long timestampUs) {
+        static Id of(Gpid gpid, Object logged) {
+            Mutation mutation = (Mutation) logged;
+            return new Id(gpid, mutation.decree(), mutation.ballot(), mutation.timestampUs());
+        }
+    }
 
     private record Proposal(Replica primary, long decree) {}
 
@@ -28,14 +34,21 @@ final class LoggedCopies {
     /** Returns the log, with its appends observed. */
     MutationLog observe(SimulatedNode node, Path directory, MutationLog log) {
         Gpid gpid = Gpid.parse(directory.getName(directory.getNameCount() - 2).toString());
+        AtomicBoolean hasAppended = new AtomicBoolean();
         return (MutationLog) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {MutationLog.class}, (proxy, method, arguments) -> {
                     if (method.getName().equals("append")) {
+                        hasAppended.set(true);
                         arguments[2] =
                                 onAppend(node, gpid, (List<?>) arguments[0], (MutationLog.Completion) arguments[2]);
                     }
                     try {
-                        return method.invoke(log, arguments);
+                        Object result = method.invoke(log, arguments);
+                        if (method.getName().equals("read") && !hasAppended.get()) {
+                            // A process may have been killed between a write and its completion.
+                            ((List<?>) result).forEach(each -> onDisk(Id.of(gpid, each), node));
+                        }
+                        return result;
                     } catch (InvocationTargetException e) {
                         throw e.getTargetException();
                     }
@@ -44,10 +57,7 @@ final class LoggedCopies {
 
     private MutationLog.Completion onAppend(
             SimulatedNode node, Gpid gpid, List<?> mutations, MutationLog.Completion done) {
-        List<Id> ids = mutations.stream()
-                .map(Mutation.class::cast)
-                .map(each -> new Id(gpid, each.decree(), each.ballot(), each.timestampUs()))
-                .toList();
+        List<Id> ids = mutations.stream().map(each -> Id.of(gpid, each)).toList();
         Replica replica = node.find(gpid);
         if (replica != null) {
             ids.forEach(id -> proposals.compute(
@@ -57,8 +67,7 @@ final class LoggedCopies {
         return new MutationLog.Completion() {
             @Override
             public void onWritten() {
-                ids.forEach(
-                        id -> disks.computeIfAbsent(id, any -> new HashSet<>()).add(node));
+                ids.forEach(id -> onDisk(id, node));
                 done.onWritten();
             }
 
@@ -67,6 +76,10 @@ final class LoggedCopies {
                 done.onFailed(error);
             }
         };
+    }
+
+    private void onDisk(Id id, SimulatedNode node) {
+        disks.computeIfAbsent(id, any -> new HashSet<>()).add(node);
     }
 
     /** The replica count may change between a proposal and its acknowledgment, and either count is valid. */
