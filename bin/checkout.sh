@@ -46,9 +46,11 @@ with_build_lock() {
 
 # True if a source is newer than the last build of that module, or if it was never built.
 stale() {
-  local stamp="$home/$1/target/built"
-  [ ! -f "$stamp" ] ||
-    [ -n "$(find "$home"/{.,*,*/*}/{pom.xml,src/main,src/testing} -type f -newer "$stamp" -print -quit 2>/dev/null)" ]
+  local stamp="$home/$1/target/built" path sources=()
+  for path in "$home"/{.,*,*/*}/{pom.xml,src/main,src/testing}; do
+    [ ! -e "$path" ] || sources+=("$path")
+  done
+  [ ! -f "$stamp" ] || [ -n "$(find "${sources[@]}" -type f -newer "$stamp" -print -quit)" ]
 }
 
 # Reduces Maven's output to a line for each module, and for every 100 downloads.
