@@ -180,6 +180,9 @@ final class NewerDataTest {
 
         private final boolean allowsBehind;
         private final int keptMax;
+        /** The history often restarts, on a clock that is far behind the last write. */
+        private final boolean hasSkew;
+
         private final RocksEngineFactory crashing = new RocksEngineFactory(EngineOptions.DEFAULT, step -> mayCrash());
         private final RocksEngineFactory steady = new RocksEngineFactory(EngineOptions.DEFAULT);
         private final NewerDataOracle<Value> oracle = new NewerDataOracle<>();
@@ -202,6 +205,7 @@ final class NewerDataTest {
         Run(long seed) {
             random = new SplittableRandom(seed);
             faults = random.split();
+            hasSkew = seed % 4 == 3;
             allowsBehind = random.nextInt(3) == 0;
             keptMax = random.nextInt(1, 4);
             steps.add("-Dsluice.seed=" + seed);
@@ -213,13 +217,13 @@ final class NewerDataTest {
             mark(true, 0, 0, 0);
             for (int step = 0; step < STEPS; step++) {
                 write();
-                int choice = random.nextInt(40);
+                int choice = random.nextInt(hasSkew ? 5 : 40);
                 if (choice == 0) {
                     steps.add("restart the history");
                     mark(false, 0, 0, 0);
                     write();
                     mark(true, 0, 0, 0);
-                } else if (choice < 4) {
+                } else if (choice < (hasSkew ? 2 : 4)) {
                     steps.add("trim");
                     mark(true, clockMs - random.nextInt(2_000, 20_000), 0, 0);
                 }
@@ -405,7 +409,7 @@ final class NewerDataTest {
         }
 
         private void append(Change change, List<Path> staged) throws InterruptedException {
-            append(new Logged(clockMs + random.nextInt(-10, 10), change, staged));
+            append(new Logged(clockMs + random.nextInt(hasSkew ? -900 : -10, 10), change, staged));
             clockMs = Math.max(clockMs, primary.status().history().clockMs());
         }
 
