@@ -59,4 +59,10 @@ public record ClusterView(
                 .filter(replica -> replica.isFailed() && replica.ballot().equals(partition.ballot()))
                 .isPresent();
     }
+
+    /** True if the other members may leave the partition to this one. A failure counts even if the ballot has changed since. */
+    boolean canTakeOver(HostPort member, Gpid gpid) {
+        return isLive(member)
+                && findReplica(member, gpid).filter(ReplicaView::isFailed).isEmpty();
+    }
 }

@@ -190,7 +190,7 @@ public final class Guardian {
 
         private Optional<Configuration> withNewPrimary(Partition partition, HostPort old) {
             List<HostPort> fit = partition.secondaries().stream()
-                    .filter(node -> view.isLive(node) && !isFailed(node, partition))
+                    .filter(node -> view.canTakeOver(node, partition.gpid()))
                     .toList();
             Optional<HostPort> best = fit.stream().max(primaryRanking(partition.gpid()));
             best.ifPresent(node -> {

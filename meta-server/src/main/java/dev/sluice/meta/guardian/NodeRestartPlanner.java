@@ -64,7 +64,7 @@ public final class NodeRestartPlanner {
                     .filter(node -> !suspects.contains(node))
                     .toList();
             List<HostPort> running = others.stream()
-                    .filter(node -> view.isLive(node) && !view.hasFailed(node, partition))
+                    .filter(node -> view.canTakeOver(node, partition.gpid()))
                     .toList();
             Configuration next = now;
             if (!app.isAvailable()) {

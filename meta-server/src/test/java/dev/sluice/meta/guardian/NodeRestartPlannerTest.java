@@ -40,6 +40,21 @@ class NodeRestartPlannerTest {
     }
 
     @Test
+    void aMemberThatFailedUnderAnEarlierBallotDoesNotDisplaceTheRestartedOnes() {
+        Clusters cluster = new Clusters()
+                .node(1, NodeLiveness.ARRIVING)
+                .node(2, NodeLiveness.ARRIVING)
+                .live(3)
+                .replica(1, Role.INACTIVE, 1, 5)
+                .replica(2, Role.INACTIVE, 1, 6)
+                .replica(3, Role.ERROR, 1, 6);
+
+        MetaState after = settle(Clusters.configure(configured(1, 1, 2, 3), 2, 1, 2, 3), cluster);
+
+        assertThat(members(after)).containsExactly(n(2));
+    }
+
+    @Test
     void decisionWaitsWhileAnotherMemberMayBeAlive() {
         MetaState before = configured(1, 1, 2);
         MetaState after =
