@@ -14,6 +14,7 @@ import dev.sluice.client.LoadStatus;
 import dev.sluice.client.SluiceClient;
 import dev.sluice.client.Table;
 import dev.sluice.common.HostPort;
+import dev.sluice.common.rpc.Wire;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.OneboxProcesses;
 import dev.sluice.dist.onebox.Readiness;
@@ -118,6 +119,10 @@ public final class StoredData {
             }
             if (format >= 9) {
                 data.losePartitions();
+            }
+            if (format >= 14) {
+                data.leavePrimaryAlone();
+                data.failOnMissingFile();
             }
             if (format >= 10) {
                 data.startGateway(layout);
@@ -871,6 +876,33 @@ public final class StoredData {
                     "--root=" + directory.resolve("sets/repeated"), "--mode=replace", "--as-of=" + asOf.get(night)));
         }
         expect("repeated", "1", "night", "tuesday");
+    }
+
+    /** A dropped app is not repaired, so its partition keeps the former secondary as an eligible replica. */
+    private void leavePrimaryAlone() throws Exception {
+        client.admin().createApp("lone", 1, 2, Map.of(), true);
+        client.admin().awaitHealthy("lone", PATIENCE_MS);
+        put(client.table("lone"), "both", "", "copies", 0);
+        expected.remove("lone");
+        int secondary = REPLICAS.indexOf(
+                Wire.find(client.admin().queryConfig("lone").getPartitions().get(0).getSecondaries().get(0)).orElseThrow());
+        processes.killReplicaServer(secondary);
+        await("a lone primary", () -> client.admin().queryConfig("lone").getPartitions().get(0).getSecondaries().isEmpty());
+        client.admin().dropApp("lone", DECADES_SECONDS);
+        processes.startReplicaServer(secondary);
+        Readiness.await(client, REPLICAS.size(), PATIENCE_MS);
+    }
+
+    private void failOnMissingFile() throws Exception {
+        put(create("faulted", Map.of()), "before", "", "here", 0);
+        String slots = "replica.max-concurrent-bulk-load-downloading-count";
+        REPLICAS.forEach(server -> client.admin().remoteCommand(server, slots, List.of("0")));
+        client.admin().startBulkLoad(fileSet("faulted", "faulted", LoadMode.MERGE));
+        try (Stream<Path> files = Files.walk(directory.resolve("sets/faulted"))) {
+            Files.delete(files.filter(file -> file.toString().endsWith(".sst")).findFirst().orElseThrow());
+        }
+        REPLICAS.forEach(server -> client.admin().remoteCommand(server, slots, List.of("DEFAULT")));
+        await("the failed load", () -> client.admin().queryBulkLoad("faulted").isEnded());
     }
 
     private void moveDrainingServer(OneboxLayout layout) throws Exception {

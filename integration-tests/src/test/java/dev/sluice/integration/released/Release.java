@@ -22,7 +22,8 @@ public enum Release {
     V0_6_0("479ab81ded17d7bf1cc00fab4638add23cc5361f", 10),
     V0_7_0("be15a3b21bee549727bb4d4a91942303382b35bb", 11),
     V0_8_0("5158dde425d3dbdc85ea87ee0450a19a714a836b", 12),
-    V0_9_0("6b81f74c92ca52e64a80befd3c6c8374e12dba0c", 13);
+    V0_9_0("6b81f74c92ca52e64a80befd3c6c8374e12dba0c", 13),
+    V0_10_0("8be6708f1d44f270ace74fb9b10a48d703fa50fa", 14);
 
     private static final int EXIT_NO_HISTORY = 3;
     private static final long BUILD_MINUTES_MAX = 20;

@@ -213,6 +213,9 @@ final class StoredDataTest {
         if (format >= 13) {
             Format13Checks.assertStoredState(directory);
         }
+        if (format >= 14) {
+            Format14Checks.assertStoredState(directory);
+        }
         try (Onebox onebox = Onebox.start(layout(format, metaServers));
                 SluiceClient client = SluiceClient.connect(metaServers, PATIENT)) {
             assertApps(client);
@@ -253,6 +256,9 @@ final class StoredDataTest {
             }
             if (uses.test(13)) {
                 Format13Checks.assertAll(directory, client);
+            }
+            if (uses.test(14)) {
+                Format14Checks.assertAll(client);
             }
         }
     }
