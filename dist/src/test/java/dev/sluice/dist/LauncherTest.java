@@ -253,6 +253,13 @@ class LauncherTest {
     }
 
     @Test
+    void anInputThatCannotBeOpenedIsLeftToTheCommand() throws Exception {
+        Files.createFile(home.resolve("a.csv"));
+        assertThat(run("load a.csv", Map.of("BASH_FUNC_wc%%", "() { return 1; }")))
+                .contains("compiler ''");
+    }
+
+    @Test
     void installationPathIsPassedOnExactlyOrRefused() throws Exception {
         Path parent = home;
         home = parent.resolve("a b*$x;'\"%#");
