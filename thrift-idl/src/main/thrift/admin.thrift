@@ -177,6 +177,7 @@ struct CreateAppOptions {
     5: bool isStateful;
     6: map<string, string> envs = {};
     7: optional bool atomicIdempotent;
+    100: optional bool allowsDeadNodes; // Sluice extension: the replica count may include servers that are down
 }
 
 struct CreateAppRequest {

@@ -305,6 +305,8 @@ struct QueryLoadTargetResponse {
     51: optional map<i64, i64> exportTimesMs;   // by generation: the time of the export or app checkpoint that filled it
     52: optional i64 oldestAsOfMs;      // earlier writes are in an app checkpoint or a replaced app; primaries have further limits
     53: optional list<i64> repeatedGenerations; // those whose input the last replace has loaded again, unless a rollback followed
+    54: optional map<i64, double> expiredShares; // by generation: the expired part of the set that made it, if known
+    55: optional i32 minReplicaCount;   // the members that a load needs; absent if the leader ignores allowsDeadNodes
     1100: optional string storeFault; // Sluice extension: the name of a StoreFaultKind
 }
 

@@ -45,7 +45,12 @@ record AppRequests(AdminCalls calls) {
     private static final String APP_TYPE = "pegasus";
 
     CompletableFuture<Integer> createApp(
-            String name, int partitionCount, int replicaCount, Map<String, String> envs, boolean failIfExists) {
+            String name,
+            int partitionCount,
+            int replicaCount,
+            Map<String, String> envs,
+            boolean failIfExists,
+            boolean allowsDeadNodes) {
         CreateAppRequest request = new CreateAppRequest()
                 .setAppName(name)
                 .setOptions(new CreateAppOptions()
@@ -55,6 +60,9 @@ record AppRequests(AdminCalls calls) {
                         .setAppType(APP_TYPE)
                         .setIsStateful(true)
                         .setEnvs(new TreeMap<>(envs)));
+        if (allowsDeadNodes) {
+            request.getOptions().setAllowsDeadNodes(true);
+        }
         String what = "create app '" + name + "'";
         CompletableFuture<CreateAppResponse> reply = failIfExists
                 ? calls.callOnce(

@@ -123,7 +123,7 @@ public final class AsyncAdminClient {
      */
     public CompletableFuture<Integer> createApp(
             String name, int partitionCount, int replicaCount, Map<String, String> envs, boolean failIfExists) {
-        return apps.createApp(name, partitionCount, replicaCount, envs, failIfExists);
+        return apps.createApp(name, partitionCount, replicaCount, envs, failIfExists, false);
     }
 
     /**

@@ -10,6 +10,7 @@ import dev.sluice.wire.bulkload.QueryLoadTargetResponse;
 import dev.sluice.wire.bulkload.StartBulkLoadRequest;
 import dev.sluice.wire.data.PreviewLoadRequest;
 import dev.sluice.wire.data.PreviewLoadResponse;
+import java.util.Map;
 import java.util.Optional;
 
 /** Asks the meta leader about the app and the store of a load. Internal: it is public for {@code sluice load} only. Calls block. */
@@ -23,6 +24,11 @@ public final class LoadTargets {
 
     public QueryLoadTargetResponse query(QueryLoadTargetRequest request) {
         return ClientException.await(admin.loads().query(request));
+    }
+
+    /** Like {@link AdminClient#createApp}. If dead nodes are allowed, they get their replicas when they return. */
+    public int createApp(String name, int partitions, int replicas, Map<String, String> envs, boolean allowsDeadNodes) {
+        return ClientException.await(admin.apps().createApp(name, partitions, replicas, envs, false, allowsDeadNodes));
     }
 
     public boolean hasMetaServerAnswered() {

@@ -338,6 +338,7 @@ public record MetaWiring(
                         config.get(MetaOptions.DEFAULT_ROOT),
                         new AppCreation(live, config, partitionAdmin, owner.clock())::defaultReplicaCount,
                         () -> config.get(AdminOptions.MAX_ALLOWED_REPLICA_COUNT),
+                        config.get(MetaOptions.MIN_REPLICA_COUNT),
                         live::aliveCount,
                         (partitions, replicas) -> CompletableFuture.supplyAsync(
                                 () -> ReplicaSlots.findProblem(owner.state(), partitionAdmin, partitions, replicas),

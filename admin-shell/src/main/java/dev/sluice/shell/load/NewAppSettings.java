@@ -89,7 +89,7 @@ final class NewAppSettings {
     void requireSlots(RetryingCluster cluster, QueryLoadTargetResponse target, String app, int partitionCount)
             throws StoppedException {
         // Too few servers get their own message later.
-        if (target.getAppId() == 0 && replicaCount(target) <= target.getLiveNodes()) {
+        if (target.getAppId() == 0 && neededServers(target) <= target.getLiveNodes()) {
             QueryLoadTargetRequest request = new QueryLoadTargetRequest(app)
                     .setNewPartitions(partitionCount)
                     .setNewReplicas(replicaCount(target));
@@ -109,6 +109,8 @@ final class NewAppSettings {
                         LoadFailure.Kind.FAILED,
                         "--replicas=" + replicas + ", but the cluster allows at most " + target.getReplicaCountMax());
             }
+        }
+        if (replicas != null || replicaCount(target) > target.getReplicaCountOfNewApp()) {
             requireLiveServers(target, app);
         }
         warnOfFewerReplicas(target, app, terminal);
@@ -132,7 +134,9 @@ final class NewAppSettings {
         }
         int count = replicaCount(before);
         try {
-            cluster.call(() -> cluster.admin().createApp(load.app(), partitionCount, count, all, false));
+            boolean allowsDeadNodes = replicas == null && neededServers(before) <= before.getLiveNodes();
+            cluster.call(() -> new LoadTargets(cluster.admin())
+                    .createApp(load.app(), partitionCount, count, all, allowsDeadNodes));
             terminal.say("created app '" + load.app() + "' with " + CountFormat.of(partitionCount, "partition")
                     + " and " + CountFormat.of(count, "replica"));
             warnOfFewerReplicas(before, load.app(), terminal);
@@ -154,7 +158,7 @@ final class NewAppSettings {
     }
 
     private void requireLiveServers(QueryLoadTargetResponse target, String app) {
-        if (replicaCount(target) > target.getLiveNodes()) {
+        if (neededServers(target) > target.getLiveNodes()) {
             throw new LoadFailure(
                     LoadFailure.Kind.NOT_STARTED,
                     "cannot create app '" + app + "' with " + CountFormat.of(replicaCount(target), "replica")
@@ -165,12 +169,16 @@ final class NewAppSettings {
     }
 
     private void warnOfFewerReplicas(QueryLoadTargetResponse target, String app, RunConsole terminal) {
-        int usual = Math.min(DEFAULT_REPLICAS, Math.min(target.getKnownNodes(), target.getReplicaCountMax()));
+        int usual = usualReplicaCount(target);
         if (replicas == null && replicaCount(target) < usual) {
             terminal.warn(
                     "app '" + app + "' gets " + CountFormat.of(replicaCount(target), "replica") + " instead of " + usual
                             + ", because only " + target.getLiveNodes() + " of " + target.getKnownNodes()
                             + " replica servers are alive: run the shell's set_replica_count once they are back");
+        } else if (replicas == null && target.getLiveNodes() < usual) {
+            terminal.warn("only " + target.getLiveNodes() + " of " + target.getKnownNodes()
+                    + " replica servers are alive: app '" + app + "' gets the rest of its " + usual
+                    + " replicas when they are back");
         }
     }
 
@@ -190,6 +198,23 @@ final class NewAppSettings {
     }
 
     private int replicaCount(QueryLoadTargetResponse target) {
-        return replicas != null ? replicas : target.getReplicaCountOfNewApp();
+        if (replicas != null) {
+            return replicas;
+        }
+        // Leaders up to 0.10.0 accept no more replicas than there are live servers.
+        return Math.max(
+                target.getReplicaCountOfNewApp(), target.isSetMinReplicaCount() ? usualReplicaCount(target) : 0);
+    }
+
+    private static int usualReplicaCount(QueryLoadTargetResponse target) {
+        return Math.min(DEFAULT_REPLICAS, Math.min(target.getKnownNodes(), target.getReplicaCountMax()));
+    }
+
+    /** The default count may include servers that are down, if the others suffice for the load. */
+    private int neededServers(QueryLoadTargetResponse target) {
+        int count = replicaCount(target);
+        return replicas == null && target.isSetMinReplicaCount() && count <= target.getKnownNodes()
+                ? Math.min(count, target.getMinReplicaCount())
+                : count;
     }
 }

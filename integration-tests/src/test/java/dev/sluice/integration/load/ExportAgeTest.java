@@ -20,6 +20,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
 
 /** {@code sluice load} with exports that are late, repeated or expired. */
@@ -215,6 +217,26 @@ class ExportAgeTest extends LoadCommandFixture {
 
         load(export("bad", 10), "--mode=replace").exits(0);
         assertThat(shell(1, rollBack)).contains("serves the same export");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"replace, 0", "merge, 0", "replace, 1", "replace, 99"})
+    void aRollbackToExpiredRowsIsRefusedOrReported(String mode, int lasting) throws IOException {
+        StringBuilder rows = new StringBuilder("hash_key,value,ttl\nbrief,a,2\n");
+        expected("old", lasting).forEach((key, value) -> rows.append(key + "," + value + ",3600\n"));
+        load(write("ttl.csv", rows.toString()), "--mode=" + mode, "--force", "-p=2")
+                .exits(0);
+        await().until(() -> client.table(app).count(ScanOptions.all()).join() == lasting);
+        replace("new", 0, "--force").exits(0);
+        String rollBack = "rollback_bulk_load -w -a " + app;
+
+        if (lasting == 0) {
+            assertThat(shell(1, rollBack)).contains("have expired", "--force");
+            assertRows("new", 10);
+        }
+        assertThat(shell(0, rollBack + (lasting == 0 ? " --force" : ""))).contains("WARNING", "have expired");
+        assertRows("old", lasting);
+        assertThat(shell(0, rollBack)).doesNotContain("expired");
     }
 
     @Test

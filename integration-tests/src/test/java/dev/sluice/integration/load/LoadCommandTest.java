@@ -446,7 +446,7 @@ class LoadCommandTest extends LoadCommandFixture {
     }
 
     @Test
-    void aServerThatIsDownDelaysANewAppOrIsReported() throws IOException {
+    void aServerThatIsDownDelaysAnExplicitCountAndOtherwiseGetsItsReplicaLater() throws IOException {
         Map<String, String> options = Map.of("meta_server.node_lease_ms", "1000", "meta_server.node_grace_ms", "1500");
         try (Onebox small = Onebox.start(
                 OneboxLayout.onFreePorts(directory.resolve("small"), 1, 3).with(options))) {
@@ -459,7 +459,13 @@ class LoadCommandTest extends LoadCommandFixture {
 
             run(small, file, "--app", app, "--replicas=3", "--timeout=1s").exits(5);
             assertThat(run(small, file, "--app", app, "-p", "1").exits(0).warnings())
-                    .contains("2 replicas instead of 3");
+                    .contains("only 2 of 3 replica servers are alive");
+            small.startReplicaServer(1);
+            await().atMost(Duration.ofMinutes(1))
+                    .untilAsserted(() -> assertThat(small.metaState(0).partitions())
+                            .singleElement()
+                            .matches(partition ->
+                                    partition.configuration().members().size() == 3));
         }
     }
 

@@ -114,7 +114,7 @@ public final class AppCreation {
             return Optional.of("the app type has " + options.getAppType().length() + " characters, expected at most "
                     + APP_TYPE_LENGTH_MAX);
         }
-        return ReplicaCounts.findProblem(options.getReplicaCount(), config, nodes)
+        return ReplicaCounts.findProblem(options.getReplicaCount(), options.isAllowsDeadNodes(), config, nodes)
                 .or(() -> AppEnvs.findProblemOfNewApp(options.getEnvs()));
     }
 

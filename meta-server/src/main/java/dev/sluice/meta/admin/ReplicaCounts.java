@@ -32,14 +32,15 @@ final class ReplicaCounts {
     }
 
     /** Why the replica count is not allowed; empty if it is. */
-    static Optional<String> findProblem(int count, Config config, LiveNodes nodes) {
+    static Optional<String> findProblem(int count, boolean allowsDeadNodes, Config config, LiveNodes nodes) {
         int min = config.get(AdminOptions.MIN_ALLOWED_REPLICA_COUNT);
         int max = config.get(AdminOptions.MAX_ALLOWED_REPLICA_COUNT);
         if (count < min || count > max) {
             return Optional.of("invalid replica count " + count + ", expected " + min + " to " + max);
         }
         int alive = nodes.aliveCount();
-        return count > alive
+        long known = nodes.nodes().stream().filter(node -> !node.draining()).count();
+        return count > (allowsDeadNodes ? known : alive)
                 ? Optional.of("the replica count is " + count + ", but only " + alive + " nodes are alive"
                         + (nodes.nodes().stream().anyMatch(LiveNodes.LiveNode::draining) ? " and not draining" : ""))
                 : Optional.empty();
@@ -89,7 +90,7 @@ final class ReplicaCounts {
                     .setOldMaxReplicaCount(old)
                     .setHintMessage(NODES_AWAITED));
         }
-        Optional<String> problem = findProblem(count, config, nodes)
+        Optional<String> problem = findProblem(count, false, config, nodes)
                 .or(() -> ReplicaSlots.findProblem(state, care, app.partitionCount(), count - old));
         if (problem.isPresent()) {
             return Decision.reply(refuseSet(ErrorCode.ERR_INVALID_PARAMETERS)

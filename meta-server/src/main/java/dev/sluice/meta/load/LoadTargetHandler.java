@@ -6,12 +6,15 @@ import dev.sluice.bulkload.load.Export;
 import dev.sluice.bulkload.load.LoadPlan;
 import dev.sluice.bulkload.load.LoadSource;
 import dev.sluice.bulkload.load.app.AppLoad;
+import dev.sluice.bulkload.load.app.GenerationSizes;
+import dev.sluice.bulkload.load.app.LiveRowCount;
 import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.store.BlockStoreException;
 import dev.sluice.bulkload.store.BlockStores;
 import dev.sluice.bulkload.store.StorePolicy;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.FormatFeature;
+import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.common.rpc.Caller;
 import dev.sluice.common.rpc.Wire;
@@ -67,6 +70,7 @@ public record LoadTargetHandler(
         String defaultRoot,
         IntSupplier replicaCountOfNewApp,
         IntSupplier replicaCountMax,
+        int minReplicaCount,
         IntSupplier liveNodes,
         BiFunction<Integer, Integer, CompletableFuture<Optional<String>>> findSlotProblem,
         BooleanSupplier requiresSignatures,
@@ -307,8 +311,9 @@ public record LoadTargetHandler(
                 .setLiveNodes(liveNodes.getAsInt())
                 .setRequiresSignatures(requiresSignatures.getAsBoolean())
                 .setReplicaCountMax(replicaCountMax.getAsInt())
+                .setMinReplicaCount(minReplicaCount)
                 .setKnownNodes((int) state.nodes().stream()
-                        .filter(node -> !state.isDraining(node.address()))
+                        .filter(node -> !node.isForgotten() && !state.isDraining(node.address()))
                         .count())
                 .setSetsInUse(Stream.concat(setsOfLoads(state, name), setsOfRenamedApps(state, name))
                         .toList())
@@ -341,6 +346,13 @@ public record LoadTargetHandler(
                 .setRepeatedGenerations(
                         Reloads.repeatedGenerations(writes.served().history()))
                 .setOldestAsOfMs(writes.served().oldestAsOfMs());
+        int now = StoredValue.expiryNow(leader.clock().medianMs());
+        for (GenerationSizes.Made made : state.loads().sizesOf(app.id()).known()) {
+            LiveRowCount live = made.size().live();
+            if (live != null && live.counted() > 0) {
+                target.putToExpiredShares(made.generation(), 1 - (double) live.at(now) / live.counted());
+            }
+        }
         for (long generation : times.byGeneration().keySet()) {
             Optional.ofNullable(times.exportsOf(generation).base())
                     .ifPresent(base -> target.putToExportTimesMs(generation, base.asOfMs()));

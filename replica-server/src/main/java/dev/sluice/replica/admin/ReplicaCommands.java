@@ -50,7 +50,10 @@ public final class ReplicaCommands {
     /** Registers these commands, and those that have classes of their own. */
     public static void register(RemoteCommands commands, Replicas replicas, HostPort self, Clock clock) {
         commands.register(DigestCommand.NAME, DigestCommand.HELP, new DigestCommand(replicas, clock)::answer)
-                .register(GenerationsCommand.NAME, GenerationsCommand.HELP, new GenerationsCommand(replicas)::answer)
+                .register(
+                        GenerationsCommand.NAME,
+                        GenerationsCommand.HELP,
+                        new GenerationsCommand(replicas, clock)::answer)
                 .register(
                         AppCountersCommand.NAME,
                         AppCountersCommand.HELP,

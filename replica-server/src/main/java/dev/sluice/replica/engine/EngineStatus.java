@@ -2,6 +2,7 @@ package dev.sluice.replica.engine;
 
 import dev.sluice.replica.history.HistoryStatus;
 import dev.sluice.replica.history.WriteLedger;
+import java.util.function.Predicate;
 
 /** What an engine has applied so far: decrees, loads, generations and the write history's state. Thread-safe. */
 public interface EngineStatus extends HistoryStatus {
@@ -27,5 +28,10 @@ public interface EngineStatus extends HistoryStatus {
     /** True if the generation is kept, is not current, and is known to hold no rows. */
     default boolean isEmptyGeneration(long id) {
         return false;
+    }
+
+    /** Reads about {@code bytesMax} of a generation that is kept and not current. Blocks. */
+    default ExpirySurvey surveyExpiry(long id, Predicate<byte[]> hasExpired, long bytesMax) {
+        return ExpirySurvey.NONE;
     }
 }

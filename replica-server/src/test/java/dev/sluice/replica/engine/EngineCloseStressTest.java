@@ -139,6 +139,9 @@ class EngineCloseStressTest {
                         .forEach(each -> engine.status().isEmptyGeneration(each.id())),
                 engine -> engine.status()
                         .generations()
+                        .forEach(each -> engine.status().surveyExpiry(each.id(), value -> true, 4096)),
+                engine -> engine.status()
+                        .generations()
                         .forEach(each -> engine.maintenance().dropGeneration(each.id())),
                 engine -> engine.staging().stagePublish(nextLoad(engine, LoadMode.REPLACE), staged, bytes -> {}),
                 engine -> engine.staging().preparePublish(nextLoad(engine, LoadMode.BEHIND), staged),

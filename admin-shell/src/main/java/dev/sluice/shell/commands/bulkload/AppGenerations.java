@@ -36,7 +36,14 @@ record AppGenerations(
      * @param hasOtherWrites it may serve client writes that the current generation does not serve
      */
     record Generation(
-            boolean current, long writes, long replacedBy, boolean empty, boolean hasOtherWrites, Lacks lacks) {}
+            boolean current,
+            long writes,
+            long replacedBy,
+            boolean empty,
+            boolean hasOtherWrites,
+            Lacks lacks,
+            long sampledRows,
+            long sampledExpiredRows) {}
 
     /**
      * What a generation lacks of the current one, and a rollback to it would hide.
@@ -84,7 +91,9 @@ record AppGenerations(
                                         each.path("replaced_by").asLong(),
                                         each.path("empty").asBoolean(),
                                         each.path("has_other_writes").asBoolean(true),
-                                        lacks(each, replica.path("generations"))));
+                                        lacks(each, replica.path("generations")),
+                                        each.path("sampled_rows").asLong(),
+                                        each.path("sampled_expired_rows").asLong()));
                     }
                 }
             }
@@ -156,6 +165,15 @@ record AppGenerations(
         return partitions.values().stream()
                 .map(kept -> kept.get(id))
                 .allMatch(generation -> generation == null || generation.empty());
+    }
+
+    /** The part of the generation's sampled rows that has expired, from 0 to 1. */
+    double expiredShare(long id) {
+        List<Generation> parts = partitions.values().stream()
+                .flatMap(kept -> Stream.ofNullable(kept.get(id)))
+                .toList();
+        return parts.stream().mapToDouble(Generation::sampledExpiredRows).sum()
+                / Math.max(1, parts.stream().mapToLong(Generation::sampledRows).sum());
     }
 
     /** True if a rollback to the generation may bring client writes back. */

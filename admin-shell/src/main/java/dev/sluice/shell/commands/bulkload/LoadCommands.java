@@ -29,6 +29,7 @@ import dev.sluice.wire.bulkload.ExportCheck;
 import dev.sluice.wire.bulkload.ExportOrder;
 import dev.sluice.wire.bulkload.ExportVerdict;
 import dev.sluice.wire.bulkload.LoadMode;
+import dev.sluice.wire.bulkload.QueryLoadTargetResponse;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -490,7 +491,7 @@ public final class LoadCommands {
 
         @Option(
                 names = "--force",
-                description = "Roll back even to the same export, or to before the app got its name.")
+                description = "Roll back even to expired rows, to the same export, or to before the app got its name.")
         private boolean force;
 
         @Option(
@@ -507,7 +508,10 @@ public final class LoadCommands {
             AppGenerations kept = AppGenerations.query(session.admin(), name);
             long target = generation == null ? kept.previous() : generation;
             kept.requireKept(target);
-            checkSameExport(kept, target);
+            QueryLoadTargetResponse loads = GenerationsCommand.queryLoads(
+                    session, name, needed -> session.warn("comparing the generations' exports needs " + needed));
+            checkExpiry(kept, target, loads);
+            checkSameExport(kept, target, loads);
             AppGenerations.Lacks lacks = kept.lacksOf(target);
             requireConsent(name, target, lacks);
             long hidden = (hideWrites ? lacks.writes() : 0) + lacks.mergedRows();
@@ -542,13 +546,25 @@ public final class LoadCommands {
             return code;
         }
 
+        /** The meta leader knows a whole set, even after the removal of its expired rows. The primaries' samples cover rows of any origin. */
+        private void checkExpiry(AppGenerations kept, long target, QueryLoadTargetResponse loads) {
+            double ofSet = loads.isSetExpiredShares() ? loads.getExpiredShares().getOrDefault(target, 0.0) : 0;
+            double expired = ofSet > 0 ? ofSet : kept.expiredShare(target);
+            String fact = (expired == 1 ? "all" : "about " + Math.max(1, (int) (100 * expired)) + " %") + " of the "
+                    + (ofSet > 0 ? "loaded" : "sampled") + " rows of generation " + target + " have expired, so app '"
+                    + kept.app()
+                    + "' does not get them back in a rollback. To renew their TTLs, load that export again without --if-newer";
+            if (expired == 1 && !force) {
+                throw new ShellFailure(fact + ". To roll back anyway, add --force");
+            }
+            if (expired > 0) {
+                session.warn(fact);
+            }
+        }
+
         /** A rollback is meant to take an export back. If it cannot, it needs explicit consent, or writes to hide or bring back. */
-        private void checkSameExport(AppGenerations kept, long target) {
-            List<Long> repeated = GenerationsCommand.queryLoads(
-                            session,
-                            kept.app(),
-                            needed -> session.warn("comparing the generations' exports needs " + needed))
-                    .getRepeatedGenerations();
+        private void checkSameExport(AppGenerations kept, long target, QueryLoadTargetResponse loads) {
+            List<Long> repeated = loads.getRepeatedGenerations();
             if (repeated == null || !repeated.contains(target)) {
                 return;
             }

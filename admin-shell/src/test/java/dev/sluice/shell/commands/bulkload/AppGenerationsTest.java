@@ -13,9 +13,9 @@ import org.junit.jupiter.api.Test;
 
 /** Which generation a rollback chooses when none is named. */
 final class AppGenerationsTest {
-    private static final Generation CURRENT = new Generation(true, 0, 0, false, false, Lacks.NOTHING);
+    private static final Generation CURRENT = new Generation(true, 0, 0, false, false, Lacks.NOTHING, 0, 0);
     private static final Generation UNRECORDED = replacedBy(0);
-    private static final Generation UNRECORDED_EMPTY = new Generation(false, 0, 0, true, false, Lacks.NOTHING);
+    private static final Generation UNRECORDED_EMPTY = new Generation(false, 0, 0, true, false, Lacks.NOTHING, 0, 0);
 
     @Test
     void previousIsLastServedGenerationRegardlessOfId() {
@@ -45,7 +45,7 @@ final class AppGenerationsTest {
     }
 
     private static Generation replacedBy(long loadId) {
-        return new Generation(false, 0, loadId, false, false, Lacks.NOTHING);
+        return new Generation(false, 0, loadId, false, false, Lacks.NOTHING, 0, 0);
     }
 
     private static long previous(Map<Long, Generation> first, Map<Long, Generation> second) {

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
@@ -91,10 +92,15 @@ public final class Generations {
         order = next;
     }
 
+    /** Null if the generation is current or not kept. */
+    public @Nullable Pin<Family> tryPinReplaced(long id) {
+        Generation kept = published.get(id);
+        return kept == null || kept == current ? null : kept.tryPin();
+    }
+
     /** See {@link EngineStatus#isEmptyGeneration}. */
     public boolean isEmpty(long id) throws RocksDBException {
-        Generation kept = published.get(id);
-        try (Pin<Family> pin = kept == null || kept == current ? null : kept.tryPin()) {
+        try (Pin<Family> pin = tryPinReplaced(id)) {
             return pin != null
                     && !pin.get().hasUnflushedRows()
                     && pin.get().files().isEmpty();
