@@ -25,6 +25,7 @@
     <dependency><groupId>dev.sluice</groupId><artifactId>client</artifactId></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-core</artifactId></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-formats</artifactId></dependency>
+    <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-formats</artifactId><classifier>testing</classifier><scope>test</scope></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>common</artifactId></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>thrift-idl</artifactId></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-s3</artifactId><scope>test</scope></dependency>

@@ -8,6 +8,7 @@ import dev.sluice.bulkload.build.BuildResult;
 import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.FileSetLocation;
+import dev.sluice.bulkload.input.InputVersion;
 import dev.sluice.bulkload.input.LakeRows;
 import dev.sluice.bulkload.sst.SstOptions;
 import dev.sluice.bulkload.store.BlockStore;
@@ -137,7 +138,7 @@ public final class BuildArguments {
         PrintWriter err = spec.commandLine().getErr();
         return InterruptibleCommand.run(err, "stopped", (stop, line) -> {
             try (RemoteInputs remote = new RemoteInputs(storeArgs, temporaryDirectory(), stop);
-                    RowSource rows = open(input, remote)) {
+                    RowSource rows = open(input, remote, version -> {})) {
                 return BuildPreview.print(
                         rows,
                         ColumnPreview.find(spec, rows),
@@ -148,13 +149,13 @@ public final class BuildArguments {
         });
     }
 
-    RowSource open(InputOptions input, RemoteInputs remote) throws IOException {
+    RowSource open(InputOptions input, RemoteInputs remote, Consumer<InputVersion> watch) throws IOException {
         input.resolve(remote);
-        return open(input);
+        return open(input, watch);
     }
 
-    public RowSource open(InputOptions input) throws IOException {
-        RowSource rows = input.open(badRowsFile());
+    public RowSource open(InputOptions input, Consumer<InputVersion> watch) throws IOException {
+        RowSource rows = input.open(badRowsFile(), watch);
         LakeRows.snapshotOf(rows).ifPresent(snapshot -> {
             PrintWriter err = spec.commandLine().getErr();
             err.println("reading " + snapshot.label() + ": "

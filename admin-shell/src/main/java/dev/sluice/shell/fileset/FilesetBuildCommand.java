@@ -8,8 +8,8 @@ import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.ClusterLimits;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.fileset.SourceException;
+import dev.sluice.bulkload.input.InputVersion;
 import dev.sluice.bulkload.input.LakeRows;
-import dev.sluice.bulkload.input.OpenedRows;
 import dev.sluice.bulkload.input.RowReaders;
 import dev.sluice.bulkload.write.FileSetBuilder;
 import dev.sluice.common.FormatFeature;
@@ -17,6 +17,8 @@ import dev.sluice.common.time.SystemClock;
 import dev.sluice.common.view.CountFormat;
 import dev.sluice.shell.display.DisplayFormats;
 import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -100,16 +102,20 @@ final class FilesetBuildCommand implements Callable<Integer> {
         BuildOptions options = options();
         Optional<FileSetLocation> parent = parent(set);
         return InterruptibleCommand.run(err, STOPPED_MESSAGE, (stop, line) -> {
+            List<InputVersion> versions = new ArrayList<>();
             try (RemoteInputs remote = new RemoteInputs(place.storeArgs(), arguments.temporaryDirectory(), stop);
-                    RowSource rows = arguments.open(input, remote)) {
+                    RowSource rows = arguments.open(input, remote, versions::add)) {
                 // The memory that is left for the build depends on the open input.
                 FileSetBuilder builder = input.configure(builder(set, parent));
                 BuildResult result = arguments.build(builder, rows, stop, line);
                 long elapsedMs = Math.max(1, new SystemClock().nowMs() - startMs);
                 report(spec.commandLine().getOut(), set, rows, result, elapsedMs);
                 InterruptibleCommand.warn(err, RowReaders.warnings(rows, result, new SystemClock().wallMs()));
+                InputVersion version = versions.get(0);
                 InterruptibleCommand.warn(
-                        err, OpenedRows.findGrowth(rows).stream().toList());
+                        err,
+                        version.findChange().or(version::findUnfinishedCopy).stream()
+                                .toList());
                 InterruptibleCommand.warn(err, ClusterLimits.warnings(options.info(), result.manifests()));
                 return 0;
             } catch (BuildException e) {

@@ -7,6 +7,7 @@ import dev.sluice.bulkload.build.RowExpiry;
 import dev.sluice.bulkload.build.RowFormat;
 import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.bulkload.input.AthenaExports;
+import dev.sluice.bulkload.input.InputVersion;
 import dev.sluice.bulkload.input.LakeRows;
 import dev.sluice.bulkload.input.OpenedRows;
 import dev.sluice.bulkload.input.RowReaders;
@@ -25,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -174,14 +176,16 @@ public final class InputOptions {
      * Opens the input. Throws {@link ParameterException} if an option is invalid.
      *
      * @param badRows the output file for bad rows, if any
+     * @param watch receives the version of the files before they are read; that of a lake table is empty
      */
-    RowSource open(Optional<Path> badRows) throws IOException {
+    RowSource open(Optional<Path> badRows, Consumer<InputVersion> watch) throws IOException {
         for (Path input : inputs) {
-            if (StoreFileSystem.isRemote(input)) {
+            if (StoreFileSystem.isRemote(input) && !Files.notExists(input)) {
                 // Later checks would take a denied or failed request for a missing file.
                 var unused = Files.size(input);
             }
         }
+        InputVersion version;
         Optional<RowFormat> known;
         Optional<LakeSnapshot> table;
         ReadOptions options;
@@ -190,6 +194,8 @@ public final class InputOptions {
             options = readOptions();
             commonTtl = ttlSeconds == null ? 0 : commonTtl(ttlSeconds);
             table = lake.open(inputs, Objects.requireNonNull(stores));
+            version = new InputVersion(table.isPresent() ? List.of() : inputs, badRows);
+            watch.accept(version);
             known = table.isPresent() && format == null ? Optional.empty() : format();
             if (table.isPresent() && known.orElse(RowFormat.PARQUET) != RowFormat.PARQUET) {
                 throw new IllegalArgumentException("--format=" + format + " does not apply to a lake table");
@@ -202,7 +208,7 @@ public final class InputOptions {
         }
         RowSource rows = table.isPresent()
                 ? LakeRows.openTable(inputs.get(0), table.get(), options, mayBeEmpty)
-                : RowReaders.openAll(inputs, known, options, mayBeEmpty, badRows);
+                : OpenedRows.open(inputs, known, options, mayBeEmpty, badRows, version);
         OpenedRows.configure(rows, records, commonTtl);
         return rows;
     }
@@ -257,7 +263,7 @@ public final class InputOptions {
         Optional<String> data = paths.size() == 1 ? AthenaExports.dataUri(paths.get(0)) : Optional.empty();
         inputs = data.isPresent()
                 ? List.of(further.pathOf(data.get(), Optional.empty()), paths.get(0))
-                : List.copyOf(paths);
+                : lake.usesCatalog() ? List.copyOf(paths) : InputLinks.resolve(paths);
     }
 
     private Optional<RowFormat> format() throws IOException {
@@ -266,8 +272,8 @@ public final class InputOptions {
         }
         List<Path> withoutFormat = new ArrayList<>();
         for (Path input : inputs) {
-            // The reader reports a broken link.
-            if (!(Files.isSymbolicLink(input) && Files.notExists(input))
+            // The reader reports a broken link, and what a store lacks.
+            if (!((Files.isSymbolicLink(input) || StoreFileSystem.isRemote(input)) && Files.notExists(input))
                     && !FileFaults.isDirectory(input)
                     && !RowReaders.hasFormatInName(input)
                     && !RowReaders.isParquet(input)
@@ -277,6 +283,10 @@ public final class InputOptions {
         }
         // Several files without a format extension may be parts of one file; their format is detected from content.
         if (withoutFormat.size() == 1 || withoutFormat.contains(Path.of("-"))) {
+            Path first = withoutFormat.get(0);
+            if (!first.equals(RowReaders.STANDARD_INPUT) && Files.notExists(first)) {
+                throw new IllegalArgumentException(OpenedRows.describeMissing(first));
+            }
             withoutFormat.forEach(RowReaders::formatOfName);
         }
         return Optional.empty();

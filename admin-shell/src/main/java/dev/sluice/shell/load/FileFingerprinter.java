@@ -2,18 +2,13 @@ package dev.sluice.shell.load;
 
 import dev.sluice.bulkload.input.remote.ContentChecksum;
 import dev.sluice.bulkload.input.remote.StoreFileSystem;
-import dev.sluice.bulkload.store.FileFaults;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.time.Daemons;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -31,46 +26,15 @@ final class FileFingerprinter implements AutoCloseable {
     private final StopSignal closed = new StopSignal();
     private final AtomicLong bytes = new AtomicLong();
     private final List<Path> files;
-    private final List<Path> inputs;
-    private final List<Map<String, Object>> versions;
-    private @Nullable FutureTask<Optional<InputIdentity>> first;
+    private @Nullable FutureTask<InputIdentity> running;
 
-    /** @param inputs what the user named: the files, or their directories */
-    FileFingerprinter(List<Path> files, List<Path> inputs) {
+    FileFingerprinter(List<Path> files) {
         this.files = List.copyOf(files);
-        this.inputs = inputs;
-        this.versions = readVersions();
-        this.first = files.stream().anyMatch(StoreFileSystem::isRemote) ? null : start(versions);
+        this.running = files.stream().anyMatch(StoreFileSystem::isRemote) ? null : start();
     }
 
-    /**
-     * Shows the progress, and identifies the files. If the content may have changed since this object
-     * was created, it is unknown which content a build has read, and the identity is one that no other run has.
-     */
-    InputIdentity await(RunConsole terminal) throws IOException, StoppedException {
-        if (first == null) {
-            first = start(versions);
-        }
-        Optional<InputIdentity> identity = await(first, terminal);
-        List<Map<String, Object>> now = readVersions();
-        if (identity.isPresent() && (now.equals(versions) || isSameContent(identity, now, terminal))) {
-            return identity.get();
-        }
-        terminal.warn("the input changed while it was being read, so a rerun cannot attach to this load");
-        String unique = UUID.randomUUID().toString();
-        return new InputIdentity(unique, unique);
-    }
-
-    /** A file that was removed after the build had opened it does not fail the run. */
-    private boolean isSameContent(Optional<InputIdentity> identity, List<Map<String, Object>> now, RunConsole terminal)
-            throws IOException, StoppedException {
-        return !now.contains(Map.of()) && identity.equals(await(start(now), terminal));
-    }
-
-    /** The result is empty unless the files still have these versions after they were read. */
-    private FutureTask<Optional<InputIdentity>> start(List<Map<String, Object>> expected) {
-        bytes.set(0);
-        FutureTask<Optional<InputIdentity>> task = new FutureTask<>(() -> {
+    private FutureTask<InputIdentity> start() {
+        FutureTask<InputIdentity> task = new FutureTask<>(() -> {
             Fingerprint fingerprint = new Fingerprint(List.of());
             Fingerprint content = new Fingerprint(List.of());
             Map<Path, ContentChecksum> remote = StoreFileSystem.checksums(files, closed, bytes::addAndGet);
@@ -85,33 +49,16 @@ final class FileFingerprinter implements AutoCloseable {
                     content.addContent(known);
                 }
             }
-            StoreFileSystem.requireUnchanged(inputs);
-            return expected.equals(readVersions())
-                    ? Optional.of(new InputIdentity(fingerprint.text(), content.text()))
-                    : Optional.empty();
+            return new InputIdentity(fingerprint.text(), content.text());
         });
         Daemons.create("input-fingerprint", task).start();
         return task;
     }
 
-    private List<Map<String, Object>> readVersions() {
-        return files.stream().map(FileFingerprinter::readVersion).toList();
-    }
-
-    /** Includes the status change time, because a copy can preserve the modification time. Empty for a file that cannot be read. */
-    private static Map<String, Object> readVersion(Path file) {
-        try {
-            return Files.readAttributes(file, "unix:size,lastModifiedTime,ctime");
-        } catch (IOException e) {
-            if (FileFaults.isTransient(e)) {
-                throw new UncheckedIOException(e);
-            }
-            return Map.of(); // reading the file reports the cause
-        }
-    }
-
-    private Optional<InputIdentity> await(FutureTask<Optional<InputIdentity>> task, RunConsole terminal)
-            throws IOException, StoppedException {
+    /** Shows the progress, and identifies the files. */
+    InputIdentity await(RunConsole terminal) throws IOException, StoppedException {
+        FutureTask<InputIdentity> task = running == null ? start() : running;
+        running = task;
         while (true) {
             terminal.stop().throwIfStopped();
             try {

@@ -4,6 +4,8 @@ import dev.sluice.bulkload.build.BuildException;
 import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.fileset.SourceException;
+import dev.sluice.bulkload.input.InputVersion;
+import dev.sluice.bulkload.input.OpenedRows;
 import dev.sluice.bulkload.input.RowReaders;
 import dev.sluice.bulkload.input.remote.StoreFileSystem;
 import dev.sluice.bulkload.load.LoadPlan;
@@ -82,7 +84,7 @@ import picocli.CommandLine.TypeConversionException;
             "",
             "Exit codes: 0 loaded, held or already served; 1 bad input or a permanent store error; 2 usage error; 3 rejected by the size guard;"
                     + " 4 refused, failed or canceled; 5 not started, because the cluster was unreachable, busy or short of servers,"
-                    + " or a store fault outlasted its retries (store_unavailable);"
+                    + " a store fault outlasted its retries (store_unavailable), or the input was still being written (input_changed);"
                     + " 6 started but unfinished: run the command again.",
             "",
             "Example: sluice load users.parquet --app users --hash-key id --fields '*' --root /data/sets --mode replace"
@@ -219,9 +221,11 @@ public final class LoadCommand implements Callable<Integer> {
             return build.preview(input, storeArgs);
         }
         RunConsole terminal = new RunConsole(spec.commandLine().getErr());
+        InputWatch inputWatch = new InputWatch(mode.equalsIgnoreCase("replace"), terminal, clock);
         LoadReport report = new LoadReport(
                 spec.commandLine().getOut(),
                 terminal,
+                inputWatch::isInputMissing,
                 isJson,
                 Objects.requireNonNullElse(app, ""),
                 mode.toLowerCase(Locale.ROOT));
@@ -235,7 +239,7 @@ public final class LoadCommand implements Callable<Integer> {
         try (StopOnExit ignored = new StopOnExit(terminal.stop());
                 LoadJob job = new LoadJob(settings, newApp, build, terminal, clock)) {
             try {
-                report.success(run(job, settings, terminal));
+                report.success(run(job, settings, inputWatch, terminal));
             } catch (BuildException e) {
                 terminal.display().clear();
                 build.printRefusal(terminal.err(), e);
@@ -271,13 +275,13 @@ public final class LoadCommand implements Callable<Integer> {
         boolean asksForJson =
                 arguments.stream().takeWhile(word -> !word.equals("--")).anyMatch(Set.of("-j", "--json")::contains);
         if (asksForJson && command.getCommand() instanceof LoadCommand) {
-            new LoadReport(command.getOut(), new RunConsole(command.getErr()), true, "", "")
+            new LoadReport(command.getOut(), new RunConsole(command.getErr()), () -> false, true, "", "")
                     .failureInJson(
                             new LoadFailure(LoadFailure.Kind.USAGE, String.valueOf(wrongUse.getMessage()), wrongUse));
         }
     }
 
-    private LoadResult run(LoadJob job, LoadSettings settings, RunConsole terminal)
+    private LoadResult run(LoadJob job, LoadSettings settings, InputWatch inputWatch, RunConsole terminal)
             throws BuildException, SourceException, IOException, StoppedException {
         try (SluiceClient client = connection.connect(ClientOptions.DEFAULTS)) {
             boolean hasTimeout = spec.commandLine().getParseResult().hasMatchedOption("--timeout");
@@ -292,17 +296,25 @@ public final class LoadCommand implements Callable<Integer> {
             MountRetries retries = new MountRetries(storeArgs, terminal);
             while (true) {
                 boolean isRepeatable = true;
-                try (RemoteInputs remote = new RemoteInputs(storeArgs, build.temporaryDirectory(), terminal.stop());
-                        LoadInput opened = open(cluster, settings, remote, terminal)) {
-                    isRepeatable = opened.isRepeatable();
-                    return job.run(cluster, opened).from(opened.snapshot());
+                inputWatch.watch(null);
+                try (RemoteInputs remote = new RemoteInputs(storeArgs, build.temporaryDirectory(), terminal.stop())) {
+                    try (LoadInput opened = open(cluster, settings, remote, inputWatch, terminal)) {
+                        isRepeatable = opened.isRepeatable();
+                        return job.run(cluster, opened).from(opened.snapshot());
+                    } catch (BuildException | SourceException | IOException | RuntimeException | InternalError e) {
+                        inputWatch.checkAfterFailure(LoadReport.kindOf(e, job.mayHaveStarted()));
+                        throw e;
+                    }
                 } catch (SourceException | IOException | RuntimeException | InternalError e) {
                     if (job.mayHaveStarted() || e instanceof LoadFailure || e instanceof ClientException) {
                         throw e;
                     }
                     if (isRepeatable && MountRetries.isTransient(e)) {
                         retries.backOff(e);
-                    } else if (!isRepeatable || !retries.awaitMounts(e, input.localPaths())) {
+                    } else if (isRepeatable && retries.awaitMounts(e, input.localPaths())) {
+                        // What has appeared may be the start of an export.
+                        inputWatch.refuseChanges();
+                    } else {
                         throw e;
                     }
                     cluster.restartTimeout();
@@ -311,7 +323,12 @@ public final class LoadCommand implements Callable<Integer> {
         }
     }
 
-    private LoadInput open(RetryingCluster cluster, LoadSettings settings, RemoteInputs remote, RunConsole terminal)
+    private LoadInput open(
+            RetryingCluster cluster,
+            LoadSettings settings,
+            RemoteInputs remote,
+            InputWatch inputWatch,
+            RunConsole terminal)
             throws SourceException, IOException, StoppedException {
         List<OptionSpec> given = spec.commandLine().getParseResult().matchedOptions();
         List<OptionSpec> forRows =
@@ -320,9 +337,14 @@ public final class LoadCommand implements Callable<Integer> {
                 fingerprintOf(given.stream().filter(option -> !INCIDENTAL.contains(option.longestName())));
         fingerprint.add(loadMode().getValue());
         List<String> names = input.names();
-        Optional<List<Path>> files = findRowFiles(names, cluster, remote);
-        if (files.isPresent()) {
-            input.usePaths(files.get(), (uri, vended) -> {
+        List<Path> files = locate(names, cluster, remote);
+        // A missing place without the extension of a format may be a missing set.
+        Optional<Path> missing = files.stream()
+                .filter(file ->
+                        StoreFileSystem.isRemote(file) && Files.notExists(file) && !RowReaders.hasFormatInName(file))
+                .findFirst();
+        if (missing.isEmpty() && files.stream().noneMatch(FileSetInput::isSet)) {
+            input.usePaths(files, (uri, vended) -> {
                 try {
                     return remote.pathOf(uri, FileSetInput.suggestedArgs(ClusterPaths.of(uri), cluster), vended);
                 } catch (StoppedException e) {
@@ -336,10 +358,17 @@ public final class LoadCommand implements Callable<Integer> {
                     loadMode(),
                     fingerprint,
                     fingerprintOf(given.stream().filter(forRows::contains)),
+                    inputWatch,
                     terminal);
             // Listing a store may take long.
             cluster.restartTimeout();
             return rows;
+        }
+        // The digests of a set reveal any change, so its version only explains a failure.
+        inputWatch.watch(new InputVersion(files, Optional.empty()));
+        if (missing.isPresent()
+                && (names.size() > 1 || isChangesOnly || given.stream().anyMatch(forRows::contains))) {
+            throw new IllegalArgumentException(OpenedRows.describeMissing(missing.get()));
         }
         if (names.size() > 1) {
             throw new IllegalArgumentException("a finished file set must be the only input");
@@ -368,8 +397,7 @@ public final class LoadCommand implements Callable<Integer> {
                 .toList());
     }
 
-    /** Returns the paths of the inputs; empty if an input is a file set. */
-    private Optional<List<Path>> findRowFiles(List<String> names, RetryingCluster cluster, RemoteInputs remote)
+    private List<Path> locate(List<String> names, RetryingCluster cluster, RemoteInputs remote)
             throws IOException, StoppedException {
         List<Path> files = new ArrayList<>();
         for (String name : names) {
@@ -381,14 +409,7 @@ public final class LoadCommand implements Callable<Integer> {
                 StoreFileSystem.willLookUp(file.resolve(FileSetLocation.INFO_NAME));
             }
         }
-        for (Path file : files) {
-            // A missing place without the extension of a format gets the message for a missing set.
-            if (FileSetInput.isSet(file)
-                    || (StoreFileSystem.isRemote(file) && Files.notExists(file) && !RowReaders.hasFormatInName(file))) {
-                return Optional.empty();
-            }
-        }
-        return Optional.of(files);
+        return files;
     }
 
     private LoadSettings settings() throws SourceException {

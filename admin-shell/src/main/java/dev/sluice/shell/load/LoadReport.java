@@ -15,10 +15,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import picocli.CommandLine.ParameterException;
 
 /** Prints the result of a run on standard output, and a failure on standard error. */
-record LoadReport(PrintWriter out, RunConsole terminal, boolean isJson, String app, String mode) {
+record LoadReport(
+        PrintWriter out, RunConsole terminal, BooleanSupplier isInputMissing, boolean isJson, String app, String mode) {
     /** @param mayHaveStarted true if the cluster may have a load of the input, whose result is then unknown */
     static LoadFailure explain(Throwable failure, boolean mayHaveStarted) {
         if (failure instanceof StoppedException) {
@@ -55,6 +57,10 @@ record LoadReport(PrintWriter out, RunConsole terminal, boolean isJson, String a
         return new LoadFailure(isUsage ? LoadFailure.Kind.USAGE : LoadFailure.Kind.BAD_INPUT, message, failure);
     }
 
+    static LoadFailure.Kind kindOf(Throwable failure, boolean mayHaveStarted) {
+        return (failure instanceof LoadFailure known ? known : explain(failure, mayHaveStarted)).kind();
+    }
+
     /** Throws a {@link LoadFailure} if the result cannot be printed. */
     void success(LoadResult result) {
         terminal.display().clear();
@@ -88,7 +94,9 @@ record LoadReport(PrintWriter out, RunConsole terminal, boolean isJson, String a
             printJson(
                     failure.kind().name().toLowerCase(Locale.ROOT),
                     failure.kind().exitCode(),
-                    Map.of(),
+                    isInputMissing.getAsBoolean() && failure.kind().exitCode() <= LoadFailure.Kind.USAGE.exitCode()
+                            ? Map.of("input_missing", true)
+                            : Map.of(),
                     String.valueOf(failure.getMessage()));
         }
         return failure.kind().exitCode();

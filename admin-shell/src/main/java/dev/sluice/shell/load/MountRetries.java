@@ -58,7 +58,7 @@ final class MountRetries {
         for (List<AbsentInput> awaited = new ArrayList<>(absent); !awaited.isEmpty(); ) {
             backOff(new IOException(awaited.get(0).describe(), failure));
             // Inputs usually share their mount.
-            while (!awaited.isEmpty() && awaited.get(0).isMounted()) {
+            while (!awaited.isEmpty() && Files.exists(awaited.get(0).file())) {
                 awaited.remove(0);
             }
         }

@@ -5,13 +5,11 @@ import dev.sluice.bulkload.build.BuildResult;
 import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.fileset.TableFacts;
+import dev.sluice.bulkload.input.InputVersion;
 import dev.sluice.bulkload.input.LakeRows;
-import dev.sluice.bulkload.input.OpenedRows;
 import dev.sluice.bulkload.input.RowReaders;
 import dev.sluice.bulkload.input.lake.LakeSnapshot;
 import dev.sluice.bulkload.input.remote.StoreFileSystem;
-import dev.sluice.bulkload.store.FileFaults;
-import dev.sluice.bulkload.store.InputChangedException;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.bulkload.write.FileSetBuilder;
 import dev.sluice.common.time.SystemClock;
@@ -24,6 +22,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** Files, directories or streams of rows, from which the run builds its set. */
@@ -38,6 +37,7 @@ final class RowInput implements LoadInput {
     private final LoadMode mode;
     private final Fingerprint fingerprint;
     private final Fingerprint rowOptions;
+    private final InputWatch watch;
     private final RunConsole terminal;
     private final RowSource rows;
     private Optional<TableFacts> table = Optional.empty();
@@ -53,6 +53,7 @@ final class RowInput implements LoadInput {
             LoadMode mode,
             Fingerprint fingerprint,
             Fingerprint rowOptions,
+            InputWatch watch,
             RunConsole terminal)
             throws IOException {
         this.input = input;
@@ -62,21 +63,19 @@ final class RowInput implements LoadInput {
         this.fingerprint = fingerprint;
         this.rowOptions = rowOptions;
         this.terminal = terminal;
-        this.rows = arguments.open(input);
+        this.watch = watch;
+        this.rows = arguments.open(input, watch::watch);
+        watch.checkCopies();
         // Rows can take values from name=value directories, so those values are part of the input's identity.
         for (String value : RowReaders.valuesInPaths(rows)) {
             fingerprint.add(value);
             rowOptions.add(value);
         }
         List<Path> files = RowReaders.filesOf(rows);
-        // /dev/stdin may be a regular file, but reading it twice can move the offset of the build.
-        boolean isStream = input.paths().contains(RowReaders.STANDARD_INPUT)
-                || files.stream()
-                        .anyMatch(file -> !FileFaults.isRegularFile(file)
-                                || file.startsWith("/dev/fd")
-                                || file.startsWith("/dev/stdin"));
         this.fingerprinter =
-                isStream || LakeRows.snapshotOf(rows).isPresent() ? null : new FileFingerprinter(files, input.paths());
+                LakeRows.snapshotOf(rows).isPresent() || input.paths().stream().anyMatch(InputVersion::isStream)
+                        ? null
+                        : new FileFingerprinter(files);
     }
 
     @Override
@@ -103,7 +102,16 @@ final class RowInput implements LoadInput {
         if (snapshot.isPresent()) {
             return Optional.of(ofSnapshot(snapshot.get().identity()));
         }
-        return fingerprinter == null ? Optional.empty() : Optional.of(withOptions(fingerprinter.await(terminal)));
+        return fingerprinter == null ? Optional.empty() : Optional.of(ifUnchanged(fingerprinter.await(terminal)));
+    }
+
+    /** After a change, it is unknown which content the build has read. The identity is then one that no other run has. */
+    private InputIdentity ifUnchanged(InputIdentity read) throws IOException, StoppedException {
+        if (watch.checkUnchanged()) {
+            return withOptions(read);
+        }
+        String unique = UUID.randomUUID().toString();
+        return withOptions(new InputIdentity(unique, unique));
     }
 
     @Override
@@ -143,42 +151,27 @@ final class RowInput implements LoadInput {
         long startMs = new SystemClock().wallMs();
         Fingerprint streamed = new Fingerprint(List.of());
         FileSetBuilder builder = input.configure(writer.builder(partitionsMin, isChangesOnly, mode));
-        BuildResult result;
-        try {
-            result = arguments.build(
-                    choosesPartitions ? builder.addingPartitions(BYTES_PER_PARTITION, PARTITIONS_MAX) : builder,
-                    isRepeatable() ? rows : new FingerprintedRows(rows, streamed),
-                    terminal.stop(),
-                    terminal.display());
-        } catch (BuildException e) {
-            // A file that is still being written often ends within a record.
-            refuseIfPresent(OpenedRows.findGrowth(rows));
-            throw e;
-        }
+        BuildResult result = arguments.build(
+                choosesPartitions ? builder.addingPartitions(BYTES_PER_PARTITION, PARTITIONS_MAX) : builder,
+                isRepeatable() ? rows : new FingerprintedRows(rows, streamed),
+                terminal.stop(),
+                terminal.display());
         int partitions = result.manifests().size();
         terminal.say("built " + CountFormat.of(result.rows(), "row") + " in " + CountFormat.of(partitions, "partition")
                 + ", " + DisplayFormats.bytes(result.bytes()) + ", from "
                 + CountFormat.of(arguments.recordsRead(), "record"));
-        Optional<String> growth = OpenedRows.findGrowth(rows);
-        if (mode == LoadMode.REPLACE) {
-            refuseIfPresent(growth);
-        }
-        growth.ifPresent(terminal::warn);
+        InputIdentity identity = isRepeatable()
+                ? identity().orElseThrow()
+                : ifUnchanged(new InputIdentity(streamed.text(), streamed.text()));
         table = TableFacts.ofSet(result.manifests());
         arguments.printDetails(terminal.err(), result);
         RowReaders.warnings(rows, result, new SystemClock().wallMs()).forEach(terminal::warn);
         return writer.prepared(
-                identity().orElseGet(() -> withOptions(new InputIdentity(streamed.text(), streamed.text()))),
+                identity,
                 SetValidity.of(result, startMs, RowReaders.shortestTtlSeconds(rows)),
                 partitions,
                 result.rows(),
                 result.bytes());
-    }
-
-    private static void refuseIfPresent(Optional<String> growth) throws InputChangedException {
-        if (growth.isPresent()) {
-            throw new InputChangedException(growth.get() + ". Run again when the export has finished");
-        }
     }
 
     @Override

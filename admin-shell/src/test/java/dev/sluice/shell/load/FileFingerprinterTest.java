@@ -16,7 +16,6 @@ import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -68,25 +67,6 @@ final class FileFingerprinterTest {
         assertThatThrownBy(() -> fingerprint(List.of())).isInstanceOf(StoppedException.class);
     }
 
-    /** The build may have read either content, so no later run may take the load for its own. */
-    @Test
-    void onlyAChangeOfContentDuringTheRunMatchesNoOtherRun() throws Exception {
-        Path file = Files.writeString(directory.resolve("rows.tsv"), "old");
-        InputIdentity before = fingerprint(List.of(file));
-        try (FileFingerprinter running = new FileFingerprinter(List.of(file), List.of(file))) {
-            assertThat(running.await(terminal)).isEqualTo(before);
-
-            Files.setLastModifiedTime(file, FileTime.fromMillis(0));
-            assertThat(running.await(terminal)).isEqualTo(before);
-
-            Files.writeString(file, "new");
-            assertThat(running.await(terminal)).isNotIn(before, fingerprint(List.of(file)));
-
-            Files.delete(file);
-            assertThat(running.await(terminal)).isNotEqualTo(before);
-        }
-    }
-
     /** Loads of earlier releases are known by a checksum of all bytes in sequence, as local files still are. */
     @Test
     void remoteFilesHaveTheIdentityOfASequentialRead() throws Exception {
@@ -102,7 +82,7 @@ final class FileFingerprinterTest {
             }
             List<Path> remote =
                     local.stream().map(file -> bucket.getPath(file.toString())).toList();
-            try (FileFingerprinter running = new FileFingerprinter(remote, remote)) {
+            try (FileFingerprinter running = new FileFingerprinter(remote)) {
                 assertThat(Files.readAllBytes(remote.get(4))).isEqualTo(Files.readAllBytes(local.get(4)));
                 assertThat(running.await(terminal)).isEqualTo(fingerprint(local));
             }
@@ -110,7 +90,7 @@ final class FileFingerprinterTest {
     }
 
     private InputIdentity fingerprint(List<Path> files) throws Exception {
-        try (FileFingerprinter fingerprinter = new FileFingerprinter(files, files)) {
+        try (FileFingerprinter fingerprinter = new FileFingerprinter(files)) {
             return fingerprinter.await(terminal);
         }
     }

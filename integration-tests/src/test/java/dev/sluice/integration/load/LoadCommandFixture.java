@@ -63,6 +63,11 @@ abstract class LoadCommandFixture {
     /** Added to the command's wall clock. */
     Duration clockAhead = Duration.ZERO;
 
+    /** How fast the time passes in which the command watches a recent input. */
+    int clockRate = 10;
+
+    private StringWriter backgroundErr = new StringWriter();
+
     record Run(int exitCode, JsonNode json, String err) {
         Run exits(int expected) {
             assertThat(exitCode).as("%s%n%s", json, err).isEqualTo(expected);
@@ -127,9 +132,14 @@ abstract class LoadCommandFixture {
         StringWriter err = new StringWriter();
         CompletableFuture<Run> run = CompletableFuture.supplyAsync(
                 () -> run(onebox, err, withAppAndRoot(arguments)), task -> new Thread(task).start());
-        await().until(() -> run.isDone() || err.toString().contains(message));
-        assertThat(run).isNotDone();
+        backgroundErr = err;
+        awaitMessage(run, message);
         return run;
+    }
+
+    void awaitMessage(CompletableFuture<Run> run, String message) {
+        await().until(() -> run.isDone() || backgroundErr.toString().contains(message));
+        assertThat(run).isNotDone();
     }
 
     static String shell(int exitCode, String line) {
@@ -249,7 +259,7 @@ abstract class LoadCommandFixture {
 
             @Override
             public long nowMs() {
-                return system.nowMs();
+                return system.nowMs() * clockRate;
             }
 
             @Override

@@ -162,19 +162,6 @@ final class MountFaultsTest {
         assertExportIsServed();
     }
 
-    @Test
-    void anExportThatAppearsIsNoReturningMount() throws Exception {
-        Path empty = Files.createDirectory(mount.resolveSibling("early"));
-        startLoad(empty.resolve("exports/users"));
-        assertThat(readUntil("waiting:")).contains("mounted");
-
-        Path input = export(empty);
-
-        assertThat(readUntil(EXIT)).contains("may be incomplete").endsWith(EXIT + 5);
-        startLoad(input);
-        assertThat(readUntil(EXIT)).endsWith(EXIT + 0);
-    }
-
     /** The tool opens the pipe after it has read the directory. */
     @ParameterizedTest
     @CsvSource({

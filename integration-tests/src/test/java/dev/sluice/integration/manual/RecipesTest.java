@@ -84,6 +84,20 @@ class RecipesTest {
     }
 
     @Test
+    void theSchedulersScriptWaitsForALateExport() throws Exception {
+        Path dated = directory.resolve("2027-01-02");
+        String arrival =
+                "sleep() { [ $1 = 0 ] || { mkdir " + dated + " && cp " + export("Oslo", 10) + " " + dated + "; }; }\n";
+        Path script = script("daily-load.md");
+        Files.writeString(script, Files.readString(script).replace("for delay", arrival + "for delay"));
+        try (Cluster cluster = Cluster.start(directory.resolve("cluster"))) {
+            assertThat(nightly(script, cluster, dated, Instant.now()).expectExit(0))
+                    .contains("no such file or directory");
+            assertThat(cluster.city()).isEqualTo("Oslo");
+        }
+    }
+
+    @Test
     void aSetIsPublishedInEveryClusterOrInNone() throws Exception {
         Programs.onPath("jq");
         Path script = script("reference/load-command.md");

@@ -1,5 +1,7 @@
 package dev.sluice.bulkload.input;
 
+import static dev.sluice.bulkload.input.InputNames.isHidden;
+import static dev.sluice.bulkload.input.InputNames.name;
 import static java.util.Objects.requireNonNull;
 
 import com.fasterxml.jackson.core.JsonFactory;
@@ -8,6 +10,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import dev.sluice.bulkload.input.remote.StoreFileSystem;
 import dev.sluice.bulkload.store.FileFaults;
+import dev.sluice.bulkload.store.InputChangedException;
 import dev.sluice.common.text.ControlCharacters;
 import java.io.EOFException;
 import java.io.IOException;
@@ -31,13 +34,6 @@ import java.util.stream.Stream;
 
 /** Selects the entries of a directory that their writer has committed, refuses unfinished output, and names the data that it skips. */
 final class CommittedFiles {
-    /** Spark's, Hive's and S3A's job directories, and files that are being copied or downloaded. */
-    private static final Pattern UNFINISHED = Pattern.compile(
-            "\\.spark-staging-.*|\\.hive-staging.*|__magic.*|\\.distcp\\.tmp\\..*|.*\\._COPYING_"
-                    + "|[^.].*\\.(csv|tsv|txt|json|jsonl|ndjson|parquet|gz|zst|bz2|xz)_?\\.(tmp|part|partial|filepart|crdownload|gstmp|inprogress)");
-
-    private static final Pattern METADATA = Pattern.compile(
-            "_SUCCESS|_(common_|spark_)?metadata|_(started|committed)(_\\w+)?|\\..*\\.crc|\\.DS_Store|\\._.*|\\.git.*");
     /** The data files of Hadoop, Spark and Databricks jobs. */
     private static final Pattern JOB_FILE = Pattern.compile("part-([mr]-)?[0-9]{5}.*|part-[0-9]+-tid-.*");
 
@@ -157,29 +153,26 @@ final class CommittedFiles {
     }
 
     private static void requireFinished(Path entry) throws IOException {
-        String name = name(entry);
-        boolean hasAttempt = name.equals("_temporary")
+        boolean hasAttempt = name(entry).equals("_temporary")
                 && FileFaults.isDirectory(entry)
-                && list(entry).stream().anyMatch(attempt -> name(attempt).matches("[0-9]+|_attempt.*"));
-        if (hasAttempt || UNFINISHED.matcher(name).matches()) {
+                && list(entry).stream().anyMatch(InputNames::isUnfinished);
+        if (hasAttempt || InputNames.isUnfinished(entry)) {
             throw unfinished(entry);
         }
     }
 
     private static IOException unfinished(Path entry) {
-        return new IOException(entry
+        return new InputChangedException(describeUnfinished(entry));
+    }
+
+    static String describeUnfinished(Path entry) {
+        return ControlCharacters.escape(entry
                 + ": shows that the job that writes this input is running or has failed: wait for the job or rerun it; if the other files are complete, delete "
                 + name(entry));
     }
 
-    private static boolean isHidden(Path entry) {
-        String name = name(entry);
-        return name.startsWith(".")
-                || (name.startsWith("_") && !(StoreFileSystem.isPartitionName(name) && FileFaults.isDirectory(entry)));
-    }
-
     private void skipHidden(Path entry) throws IOException {
-        if (METADATA.matcher(name(entry)).matches() || !FileFaults.exists(entry)) {
+        if (InputNames.isMetadata(entry) || !FileFaults.exists(entry)) {
             return;
         }
         // A hidden directory may be a huge snapshot.
@@ -236,14 +229,10 @@ final class CommittedFiles {
         }
     }
 
-    private static List<Path> list(Path directory) throws IOException {
+    static List<Path> list(Path directory) throws IOException {
         try (Stream<Path> entries = Files.list(directory)) {
             return entries.sorted().toList();
         }
-    }
-
-    private static String name(Path path) {
-        return String.valueOf(path.getFileName());
     }
 
     /** Databricks' markers in one directory. VACUUM deletes old markers, so a file whose transaction has none is committed. */
@@ -265,7 +254,7 @@ final class CommittedFiles {
                 if (name.matches("_started_[0-9]+")
                         && !removed.contains(name)
                         && !present.contains(name.replace("_started_", COMMITTED))) {
-                    throw new IOException(entry + ": has no " + COMMITTED
+                    throw new InputChangedException(entry + ": has no " + COMMITTED
                             + " marker, so its Databricks job is running or has failed: wait for the job, or rerun it."
                             + " If a later attempt has succeeded, delete the files part-*-tid-"
                             + name.substring("_started_".length())

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import dev.sluice.bulkload.input.column.ColumnName;
 import dev.sluice.bulkload.input.text.InputCompression;
 import dev.sluice.bulkload.store.FileFaults;
+import dev.sluice.bulkload.store.InputChangedException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -30,8 +31,9 @@ final class DynamoDbExports {
         if (!entries.contains(summary) || !entries.contains(directory.resolve(FILES))) {
             if (entries.contains(directory.resolve("_started"))
                     && directory.toRealPath().resolveSibling("").endsWith("AWSDynamoDB")) {
-                throw new IOException(directory + ": is a DynamoDB export without manifests, so it is running or has"
-                        + " failed: wait for it or repeat it; if the files are complete, delete _started");
+                throw new InputChangedException(
+                        directory + ": is a DynamoDB export without manifests, so it is running or has"
+                                + " failed: wait for it or repeat it; if the files are complete, delete _started");
             }
             return;
         }

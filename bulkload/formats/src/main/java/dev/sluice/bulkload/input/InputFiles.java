@@ -23,6 +23,7 @@ import dev.sluice.bulkload.input.remote.StoreFileSystem;
 import dev.sluice.bulkload.input.text.InputBytes;
 import dev.sluice.bulkload.input.text.InputCompression;
 import dev.sluice.bulkload.store.FileFaults;
+import dev.sluice.bulkload.store.InputChangedException;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.common.file.ArrayReadStream;
 import dev.sluice.common.view.CountFormat;
@@ -85,7 +86,7 @@ final class InputFiles implements BlockSource {
     private final SurprisingKeys keys;
     private final TableDirectories tables = new TableDirectories();
     private final CommittedFiles committed;
-    final InputGrowth growth;
+    private final InputVersion version;
 
     /** Null unless the inputs are the data files of a lake table. */
     private final @Nullable SnapshotFiles table;
@@ -124,7 +125,8 @@ final class InputFiles implements BlockSource {
             Optional<RowFormat> format,
             ReadOptions options,
             boolean mayBeEmpty,
-            Optional<Path> output)
+            Optional<Path> output,
+            InputVersion version)
             throws IOException {
         this.given = List.copyOf(files);
         this.format = format;
@@ -135,7 +137,7 @@ final class InputFiles implements BlockSource {
         this.committed = new CommittedFiles();
         this.mayBeEmpty = mayBeEmpty;
         this.output = output.filter(FileFaults::exists);
-        this.growth = new InputGrowth(output);
+        this.version = version;
         willInspect(files);
         List<Path> pieces = new ArrayList<>();
         for (Path file : files) {
@@ -143,7 +145,6 @@ final class InputFiles implements BlockSource {
                 CommittedFiles.requireNoJobDirectory(file);
                 addAll(pieces);
                 inputs.addAll(inDirectory(file));
-                growth.add(file);
                 committed.requireStreamedFiles();
                 continue;
             }
@@ -176,7 +177,6 @@ final class InputFiles implements BlockSource {
             for (Path piece : input.pieces()) {
                 long size = piece.equals(RowReaders.STANDARD_INPUT) ? 0 : Files.size(piece);
                 total += size;
-                growth.add(piece);
                 if (size < InputCompression.MAGIC_BYTES_MAX) {
                     requireCompressionHeader(piece, size);
                 }
@@ -197,7 +197,7 @@ final class InputFiles implements BlockSource {
         this.committed = new CommittedFiles();
         this.mayBeEmpty = mayBeEmpty;
         this.output = Optional.empty();
-        this.growth = new InputGrowth(output);
+        this.version = new InputVersion(List.of(), output);
         long total = 0;
         for (LakeFile file : snapshot.files()) {
             inputs.add(new Input(name, List.of(file.path())));
@@ -233,7 +233,7 @@ final class InputFiles implements BlockSource {
             if (source == null) {
                 if (next == inputs.size()) {
                     closeTable();
-                    StoreFileSystem.requireUnchanged(given);
+                    requireSameInStores();
                     findings.requireExpectedFields(expiry);
                     return null;
                 }
@@ -346,7 +346,7 @@ final class InputFiles implements BlockSource {
 
     @Override
     public void requireUndamaged() throws IOException {
-        StoreFileSystem.requireUnchanged(given);
+        requireSameInStores();
         if (current != null) {
             current.requireUndamaged();
         }
@@ -453,6 +453,16 @@ final class InputFiles implements BlockSource {
             current.close();
         }
         closeTable();
+    }
+
+    /** A store keeps no file open, so one file may have been read from two versions. No caller can use such rows. */
+    private void requireSameInStores() throws IOException {
+        StoreFileSystem.requireAnswered(given);
+        Optional<String> change =
+                given.stream().anyMatch(StoreFileSystem::isRemote) ? version.findChange() : Optional.empty();
+        if (change.isPresent()) {
+            throw new InputChangedException(change.get());
+        }
     }
 
     private void closeTable() throws IOException {
@@ -571,7 +581,8 @@ final class InputFiles implements BlockSource {
             if (Files.isSymbolicLink(file)) {
                 DirectoryListing.realPath(file);
             }
-            throw new IOException(file + ": not a file, or not readable");
+            throw new IOException(
+                    Files.notExists(file) ? OpenedRows.describeMissing(file) : file + ": is not readable by this user");
         }
     }
 
@@ -669,6 +680,7 @@ final class InputFiles implements BlockSource {
 
     private RowSource open(Input input, boolean isLast) throws IOException {
         Path first = input.pieces().get(0);
+        version.onOpen(first);
         ReadContext context = new ReadContext(
                 options, recordsPath, DirectoryColumns.of(input.given(), first), expiry, findings, isLast);
         if (first.equals(RowReaders.STANDARD_INPUT)) {

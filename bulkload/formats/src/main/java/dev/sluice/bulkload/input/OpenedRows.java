@@ -1,8 +1,12 @@
 package dev.sluice.bulkload.input;
 
+import dev.sluice.bulkload.build.ReadOptions;
+import dev.sluice.bulkload.build.RowFormat;
 import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.common.Internal;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 
 /** What the commands need of a source of {@link RowReaders#openAll}, beyond the public API. */
@@ -20,8 +24,19 @@ public final class OpenedRows {
         ((InputFiles) rows).configure(recordsPath, ttlSeconds);
     }
 
-    /** Describes a local file that the source has gained, or that has grown, since it was opened. */
-    public static Optional<String> findGrowth(RowSource rows) throws IOException {
-        return ((InputFiles) rows).growth.find();
+    /** Like {@link RowReaders#openAll}, for a caller that compares the version after its build. */
+    public static RowSource open(
+            List<Path> files,
+            Optional<RowFormat> format,
+            ReadOptions options,
+            boolean mayBeEmpty,
+            Optional<Path> output,
+            InputVersion version)
+            throws IOException {
+        return new InputFiles(files, format, options, mayBeEmpty, output, version);
+    }
+
+    public static String describeMissing(Path input) {
+        return input + ": no such file or directory: check the path, or wait for the export that writes it";
     }
 }

@@ -11,6 +11,7 @@ import dev.sluice.bulkload.fileset.TableFacts;
 import dev.sluice.bulkload.input.column.ReadContext;
 import dev.sluice.bulkload.input.delimited.DelimitedRows;
 import dev.sluice.bulkload.input.json.JsonRows;
+import dev.sluice.bulkload.input.remote.StoreFileSystem;
 import dev.sluice.bulkload.input.text.InputBytes;
 import dev.sluice.bulkload.input.text.InputCompression;
 import dev.sluice.bulkload.store.FileFaults;
@@ -84,7 +85,8 @@ public final class RowReaders {
             boolean mayBeEmpty,
             Optional<Path> output)
             throws IOException {
-        return new InputFiles(files, format, options, mayBeEmpty, output);
+        List<Path> remote = files.stream().filter(StoreFileSystem::isRemote).toList();
+        return new InputFiles(files, format, options, mayBeEmpty, output, new InputVersion(remote, output));
     }
 
     /** Returns the format indicated by the file's extension. Throws {@link IllegalArgumentException} for an unknown extension. */

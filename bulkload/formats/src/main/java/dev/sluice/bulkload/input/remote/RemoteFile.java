@@ -56,7 +56,6 @@ final class RemoteFile {
     void download(int chunk, Sink sink) throws IOException {
         Transfer transfer = new Transfer(chunk, sink);
         long found = snapshot.call(transfer::resume);
-        snapshot.onDownload();
         synchronized (this) {
             if (hasCrcs.get(chunk) && crcs[chunk] != found) {
                 throw StoreSnapshot.changed(path);

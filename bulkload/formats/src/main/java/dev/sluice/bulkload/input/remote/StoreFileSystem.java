@@ -48,13 +48,7 @@ public final class StoreFileSystem extends FileSystem {
 
     private static final Logger LOG = LoggerFactory.getLogger(StoreFileSystem.class);
 
-    private final ThreadPoolExecutor requests = new ThreadPoolExecutor(
-            REQUESTS_MAX,
-            REQUESTS_MAX,
-            1,
-            TimeUnit.SECONDS,
-            new LinkedBlockingQueue<>(),
-            Daemons.named("input-download"));
+    private final ThreadPoolExecutor requests;
     private final ChunkCache cache;
     private final String uri;
     private final BlockStore store;
@@ -69,6 +63,13 @@ public final class StoreFileSystem extends FileSystem {
      * @param temporaryDirectory holds what has been downloaded and not yet read
      */
     public StoreFileSystem(String uri, BlockStore store, Patience patience, Path temporaryDirectory) {
+        this.requests = new ThreadPoolExecutor(
+                REQUESTS_MAX,
+                REQUESTS_MAX,
+                1,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(),
+                Daemons.named("input-download"));
         requests.allowCoreThreadTimeOut(true);
         this.cache = new ChunkCache(requests, temporaryDirectory);
         this.uri = uri;
@@ -77,14 +78,30 @@ public final class StoreFileSystem extends FileSystem {
         this.provider = new StoreProvider(snapshot, cache);
     }
 
-    /**
-     * Throws if anything that was read at or below these paths has changed since it was first seen, or could not be read. Call it after the
-     * last read. Local paths pass.
-     */
-    public static void requireUnchanged(List<Path> inputs) throws IOException {
-        for (Map.Entry<StoreFileSystem, List<RemotePath>> group :
-                byStore(inputs).entrySet()) {
-            group.getKey().snapshot.requireUnchanged(group.getValue());
+    private StoreFileSystem(StoreFileSystem owner) {
+        this.requests = owner.requests;
+        this.cache = owner.cache;
+        this.uri = owner.uri;
+        this.store = owner.store;
+        this.snapshot = owner.snapshot.renew();
+        this.provider = new StoreProvider(snapshot, cache);
+    }
+
+    /** Returns the paths in views that show the present state of their stores, and close with the old views. Local paths stay. */
+    public static List<Path> inNewViews(List<Path> paths) {
+        Map<StoreFileSystem, StoreFileSystem> views = new HashMap<>();
+        return paths.stream()
+                .map(path -> path instanceof RemotePath remote
+                        ? views.computeIfAbsent(remote.getFileSystem(), StoreFileSystem::new)
+                                .getPath(remote.inStore())
+                        : path)
+                .toList();
+    }
+
+    /** Throws if a request to the stores of these paths has failed for good, which {@link Files#isDirectory} and its like hide. */
+    public static void requireAnswered(List<Path> paths) throws IOException {
+        for (StoreFileSystem files : byStore(paths).keySet()) {
+            files.snapshot.requireAnswered();
         }
     }
 

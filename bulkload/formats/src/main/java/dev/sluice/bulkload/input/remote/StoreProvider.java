@@ -99,7 +99,8 @@ final class StoreProvider extends FileSystemProvider {
 
     @Override
     public Map<String, Object> readAttributes(Path path, String names, LinkOption... options) throws IOException {
-        return Map.of("size", entry(path).size());
+        StoreEntry entry = entry(path);
+        return Map.of("isDirectory", entry.isDirectory(), "size", entry.size(), "version", entry.version());
     }
 
     private StoreEntry entry(Path path) throws IOException {

@@ -9,7 +9,6 @@ import dev.sluice.bulkload.store.StoreEntry;
 import dev.sluice.bulkload.work.Futures;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +16,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
@@ -27,7 +25,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The files and directories of a store as they were first seen, so that all readers agree and a later change shows. Thread-safe. */
+/** The files and directories of a store as they were first seen, so that all readers agree. Thread-safe. */
 final class StoreSnapshot {
     /** The empty object with which Amazon EMR marks a directory. */
     private static final String FOLDER_MARK = "_$folder$";
@@ -49,9 +47,6 @@ final class StoreSnapshot {
     private final Map<RemotePath, Future<Optional<StoreEntry>>> probesAhead = new ConcurrentHashMap<>();
     private final Map<RemotePath, FutureTask<List<StoreEntry>>> firstListings = new ConcurrentHashMap<>();
 
-    /** The inputs that were found unchanged after the last download. */
-    private volatile Set<RemotePath> unchanged = ConcurrentHashMap.newKeySet();
-
     StoreSnapshot(BlockStore store, Patience patience, ExecutorService requests) {
         this.requests = requests;
         this.store = store;
@@ -61,6 +56,11 @@ final class StoreSnapshot {
     static BlockStoreException changed(RemotePath path) {
         String message = path + ": changed while it was being read; run again when nothing is writing to it";
         return new BlockStoreException(Kind.PERMANENT, message, new InputChangedException(message));
+    }
+
+    /** Returns a snapshot of the same store that has seen nothing yet. */
+    StoreSnapshot renew() {
+        return new StoreSnapshot(store, patience, requests);
     }
 
     BlockStore store() {
@@ -104,10 +104,6 @@ final class StoreSnapshot {
         return files.computeIfAbsent(path, key -> new RemoteFile(this, path, size));
     }
 
-    void onDownload() {
-        unchanged = ConcurrentHashMap.newKeySet();
-    }
-
     void assumeFile(RemotePath path, long size) {
         probed.putIfAbsent(path, Optional.of(StoreEntry.file(path.inStore(), size, "")));
     }
@@ -145,73 +141,15 @@ final class StoreSnapshot {
         return Objects.requireNonNull(listed.get(directory)).keySet();
     }
 
-    void requireUnchanged(List<RemotePath> inputs) throws IOException {
+    void requireAnswered() throws BlockStoreException {
         BlockStoreException failure = permanentFailure;
         if (failure != null) {
             throw failure;
         }
-        Set<RemotePath> checked = unchanged;
-        if (checked.containsAll(inputs)) {
-            return;
-        }
-        Set<RemotePath> directories = new TreeSet<>();
-        List<Future<?>> checks = new ArrayList<>();
-        for (RemotePath input : inputs) {
-            RemotePath parent = input.getParent();
-            Predicate<String> wanted = wildcard(input).orElse(null);
-            if (parent != null && wanted != null) {
-                listed.keySet().stream()
-                        .filter(directory -> directory.startsWith(parent)
-                                && !directory.equals(parent)
-                                && wanted.test(
-                                        directory.getName(parent.getNameCount()).toString()))
-                        .forEach(directories::add);
-                checks.add(requests.submit(() -> {
-                    requireSameEntries(parent, wanted);
-                    return parent;
-                }));
-            } else if (parent == null || entry(input).isDirectory()) {
-                listed.keySet().stream()
-                        .filter(directory -> directory.startsWith(input))
-                        .forEach(directories::add);
-            } else if (probed.containsKey(input)) {
-                checks.add(requests.submit(() -> {
-                    if (!probe(input).equals(probed.get(input))) {
-                        throw changed(input);
-                    }
-                    return input;
-                }));
-            } else {
-                directories.add(parent);
-            }
-        }
-        for (RemotePath directory : directories) {
-            checks.add(requests.submit(() -> {
-                requireSameEntries(directory, name -> true);
-                return directory;
-            }));
-        }
-        for (Future<?> check : checks) {
-            Futures.await(check);
-        }
-        checked.addAll(inputs);
     }
 
     private static boolean isHidden(String name) {
         return name.startsWith(".") || (name.startsWith("_") && !StoreFileSystem.isPartitionName(name));
-    }
-
-    /** Markers and logs, which have hidden names, may come and go. */
-    private void requireSameEntries(RemotePath directory, Predicate<String> wanted) throws IOException {
-        Map<String, StoreEntry> before = Objects.requireNonNull(listed.get(directory));
-        Map<String, StoreEntry> now = byName(directory, call(() -> store.entries(directory.inStore())));
-        Set<String> names = new TreeSet<>(before.keySet());
-        names.addAll(now.keySet());
-        for (String name : names) {
-            if (!isHidden(name) && wanted.test(name) && !Objects.equals(before.get(name), now.get(name))) {
-                throw changed(directory.child(name));
-            }
-        }
     }
 
     private Optional<StoreEntry> find(RemotePath path) throws IOException {

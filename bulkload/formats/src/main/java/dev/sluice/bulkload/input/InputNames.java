@@ -1,0 +1,122 @@
+package dev.sluice.bulkload.input;
+
+import dev.sluice.bulkload.input.remote.StoreFileSystem;
+import dev.sluice.bulkload.store.FileFaults;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+
+/** What the names in an input directory say about its writer. */
+final class InputNames {
+    /** A data file that is being downloaded. rclone and the AWS CLI add random characters, which a date must not be taken for. */
+    private static final String DOWNLOAD = "([^.].*\\.(?:csv|tsv|txt|json|jsonl|ndjson|geojson|parquet|gz|zst|bz2|xz))"
+            + "(?:_?\\.(?:tmp|part|(?:\\w+\\.)?partial|filepart|crdownload|gstmp|inprogress)|\\.(?=.*[A-F])\\p{XDigit}{8})";
+
+    /** Spark's, Hive's and S3A's job directories, and files that are being copied or downloaded. */
+    private static final Pattern UNFINISHED = Pattern.compile(
+            "\\.spark-staging-.*|\\.hive-staging.*|__magic.*|\\.distcp\\.tmp\\..*|.*\\._COPYING_|" + DOWNLOAD);
+
+    /** Temporary files, of rsync and AzCopy among others. The one group that matches is the final name. */
+    private static final Pattern COPY = Pattern.compile(
+            "\\.([^._].*)\\.(?!backup)(?:\\p{Alnum}{6}|tmp|part|partial)|\\.azDownload-.{36}-(.+)|(.+)\\._COPYING_|"
+                    + DOWNLOAD);
+
+    /** Where rsync keeps files with --delay-updates, and by convention with --partial-dir. */
+    private static final Set<String> COPY_DIRECTORIES = Set.of(".~tmp~", ".rsync-partial");
+
+    private static final Pattern METADATA = Pattern.compile(
+            "_SUCCESS|_(common_|spark_)?metadata|_(started|committed)(_\\w+)?|\\..*\\.crc|\\.DS_Store|\\._.*|\\.git.*");
+
+    private static final Pattern NOTES = Pattern.compile("[._][A-Z]+|.*[._](logs?|lock|swp|done)|\\.~lock\\..*");
+    private static final Pattern ATTEMPT = Pattern.compile("[0-9]+|_attempt.*");
+    private static final Pattern NUMBER = Pattern.compile("[0-9]+");
+
+    private InputNames() {}
+
+    static String name(Path path) {
+        return String.valueOf(path.getFileName());
+    }
+
+    static boolean isHidden(Path entry) {
+        String name = name(entry);
+        return name.startsWith(".")
+                || (name.startsWith("_") && !(StoreFileSystem.isPartitionName(name) && FileFaults.isDirectory(entry)));
+    }
+
+    /** Whether a hidden entry is known to hold no rows. */
+    static boolean isMetadata(Path entry) {
+        return METADATA.matcher(name(entry)).matches();
+    }
+
+    /** Whether a hidden entry may change although the export has finished. */
+    static boolean isBookkeeping(Path entry) {
+        return isMetadata(entry) || NOTES.matcher(name(entry)).matches();
+    }
+
+    /** Whether the entry exists only until its job has finished. */
+    static boolean isUnfinished(Path entry) {
+        return UNFINISHED.matcher(name(entry)).matches()
+                || (name(entry.resolveSibling("")).equals("_temporary")
+                        && ATTEMPT.matcher(name(entry)).matches());
+    }
+
+    /** Whether the appearance of the entry shows that a job has started. */
+    static boolean isSignOfJob(Path entry) {
+        return isUnfinished(entry) || name(entry).startsWith("_started");
+    }
+
+    /** Returns the path that a temporary file gets when its copy ends. */
+    static Optional<Path> findTargetOfCopy(Path file) {
+        Path parent = file.getParent();
+        if (parent != null && COPY_DIRECTORIES.contains(name(parent))) {
+            return Optional.of(parent.resolveSibling(file.getFileName()));
+        }
+        Matcher copy = COPY.matcher(name(file));
+        return copy.matches()
+                ? IntStream.rangeClosed(1, copy.groupCount())
+                        .mapToObj(copy::group)
+                        .filter(Objects::nonNull)
+                        .findFirst()
+                        .map(file::resolveSibling)
+                : Optional.empty();
+    }
+
+    /** What the parts of one export have in common: the extension of their format, or else their names without the numbers. */
+    static String kind(Path file) {
+        String name = name(file);
+        return RowReaders.hasFormatInName(file) ? name.substring(name.lastIndexOf('.')) : withoutNumbers(name);
+    }
+
+    /**
+     * A shell's wildcard names only the parts that exist so far. Returns the directories of local inputs whose names differ only in
+     * numbers, each with a test for further such names.
+     */
+    static Map<Path, Predicate<String>> findSeries(List<Path> inputs) {
+        Set<List<?>> seen = new HashSet<>();
+        Map<Path, Set<String>> series = new HashMap<>();
+        for (Path input : inputs) {
+            Path directory = input.resolveSibling("");
+            String pattern = withoutNumbers(name(input));
+            if (!StoreFileSystem.isRemote(input) && !seen.add(List.of(directory, pattern))) {
+                series.computeIfAbsent(directory, key -> new HashSet<>()).add(pattern);
+            }
+        }
+        Map<Path, Predicate<String>> tests = new TreeMap<>();
+        series.forEach((directory, patterns) -> tests.put(directory, name -> patterns.contains(withoutNumbers(name))));
+        return tests;
+    }
+
+    private static String withoutNumbers(String name) {
+        return NUMBER.matcher(name).replaceAll("#");
+    }
+}

@@ -1,0 +1,229 @@
+package dev.sluice.bulkload.input;
+
+import dev.sluice.bulkload.input.remote.StoreFileSystem;
+import dev.sluice.bulkload.store.FileFaults;
+import dev.sluice.common.Internal;
+import dev.sluice.common.text.ControlCharacters;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The files of an input at one moment, in any store. A reader has seen one finished version if it takes this before its first read, and
+ * finds neither an unfinished copy nor, after its last read, a change.
+ */
+@Internal
+public final class InputVersion {
+    private final List<Path> inputs;
+    private final Optional<Path> output;
+
+    /** By the text of the path, which all views of a store share. */
+    private final Map<String, FileStamp> stamps = new TreeMap<>();
+
+    private final Set<Path> visited = new HashSet<>();
+
+    /** The {@link InputNames#kind} of each file with data. */
+    private final Set<String> kinds = new HashSet<>();
+
+    private boolean lacksData;
+    private volatile @Nullable String changeAtOpen;
+
+    /**
+     * Fails only if the store does. The reader reports what is missing or unreadable.
+     *
+     * @param output a file that the reader itself writes
+     */
+    public InputVersion(List<Path> inputs, Optional<Path> output) throws IOException {
+        this.inputs = inputs.stream().filter(input -> !isStream(input)).toList();
+        this.output = output;
+        // A store may spell a version differently in a listing, so every view looks up the inputs before it lists.
+        this.inputs.forEach(StoreFileSystem::willLookUp);
+        for (Path input : this.inputs) {
+            var unused = FileStamp.of(input);
+        }
+        for (Path input : this.inputs) {
+            Optional<Predicate<String>> wildcard = StoreFileSystem.wildcard(input);
+            Path top = wildcard.isPresent() ? Objects.requireNonNull(input.getParent()) : input;
+            Predicate<String> wanted = wildcard.orElse(name -> true);
+            if (FileFaults.isDirectory(top)) {
+                StoreFileSystem.willList(top, wanted);
+            }
+            visited.clear();
+            lacksData |= !add(top, wanted);
+        }
+        for (Map.Entry<Path, Predicate<String>> series :
+                InputNames.findSeries(this.inputs).entrySet()) {
+            addEntries(series.getKey(), series.getValue());
+        }
+    }
+
+    /** Whether an input can be read only once. /dev/stdin may be a regular file, but all of its readers share one offset. */
+    public static boolean isStream(Path input) {
+        return input.equals(RowReaders.STANDARD_INPUT)
+                || (!StoreFileSystem.isRemote(input)
+                        && (input.startsWith("/dev/fd")
+                                || input.startsWith("/dev/stdin")
+                                || (FileFaults.exists(input)
+                                        && !FileFaults.isRegularFile(input)
+                                        && !FileFaults.isDirectory(input))));
+    }
+
+    /** Whether an input is missing, or has no byte to read. */
+    public boolean lacksData() {
+        return lacksData;
+    }
+
+    /** The Unix time of the last change of a local file; 0 if there is none. */
+    public long changedAtMs() {
+        return stamps.values().stream()
+                .filter(stamp -> lacksData || !isMarker(stamp))
+                .mapToLong(FileStamp::changedAtMs)
+                .max()
+                .orElse(0);
+    }
+
+    /** Describes the temporary file of a copy, unless a later copy has written its target. */
+    public Optional<String> findUnfinishedCopy() {
+        for (FileStamp stamp : stamps.values()) {
+            Path target = stamp.isDirectory()
+                    ? null
+                    : InputNames.findTargetOfCopy(stamp.path()).orElse(null);
+            if (target != null && (RowReaders.hasFormatInName(target) || kinds.contains(InputNames.kind(target)))) {
+                FileStamp copied = stamps.get(target.toString());
+                if (copied == null || copied.changedAtMs() < stamp.changedAtMs()) {
+                    return Optional.of(CommittedFiles.describeUnfinished(stamp.path()));
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Lists the input again, and describes the first difference. */
+    public Optional<String> findChange() throws IOException {
+        return changeAtOpen != null
+                ? Optional.of(changeAtOpen)
+                : compare(new InputVersion(StoreFileSystem.inNewViews(inputs), output));
+    }
+
+    /** Notices a file of another version, even if the directory is swapped back later. Thread-safe. */
+    void onOpen(Path file) throws IOException {
+        FileStamp before = stamps.get(file.toString());
+        if (before != null && FileStamp.of(file).filter(before::hasContentOf).isEmpty() && !isMarker(before)) {
+            changeAtOpen = describe(file, "modified");
+        }
+    }
+
+    private Optional<String> compare(InputVersion later) throws IOException {
+        Map<String, FileStamp> all = new TreeMap<>(stamps);
+        all.putAll(later.stamps);
+        for (FileStamp stamp : all.values()) {
+            FileStamp before = stamps.get(stamp.path().toString());
+            FileStamp after = later.stamps.get(stamp.path().toString());
+            boolean isSame = before != null && after != null && before.hasContentOf(after);
+            if (!isSame && !(isMarker(stamp) && (before == null || isMarker(before))) && !isOutput(stamp.path())) {
+                return Optional.of(
+                        describe(stamp.path(), before == null ? "added" : after == null ? "removed" : "modified"));
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static String describe(Path path, String change) {
+        return ControlCharacters.escape(path) + ": changed while it was being read (it was " + change
+                + "), so the input may be incomplete. Run again when the export has finished";
+    }
+
+    /** An empty file such as {@code DONE}. With the name of a data file, it is the start of the next part. */
+    private boolean isMarker(FileStamp stamp) {
+        return !stamp.isDirectory()
+                && stamp.size() == 0
+                && !InputNames.isSignOfJob(stamp.path())
+                && !kinds.contains(InputNames.kind(
+                        InputNames.findTargetOfCopy(stamp.path()).orElse(stamp.path())));
+    }
+
+    private boolean isOutput(Path file) throws IOException {
+        return output.isPresent()
+                && FileFaults.exists(output.get())
+                && FileFaults.exists(file)
+                && Files.isSameFile(file, output.get());
+    }
+
+    /** Returns whether the file or the tree has data. */
+    private boolean add(Path path, Predicate<String> wanted) throws IOException {
+        FileStamp stamp = FileStamp.of(path).orElse(null);
+        if (stamp == null) {
+            return false;
+        }
+        stamps.put(path.toString(), stamp);
+        if (stamp.size() > 0) {
+            kinds.add(InputNames.kind(path));
+        }
+        return stamp.isDirectory() ? isNew(path) && addEntries(path, wanted) : stamp.size() > 0;
+    }
+
+    /** Links may lead to a directory twice, or to one above the input. */
+    private boolean isNew(Path directory) throws IOException {
+        try {
+            Path real = directory.toRealPath();
+            boolean leadsUp = Files.isSymbolicLink(directory)
+                    && !visited.isEmpty()
+                    && directory.resolveSibling("").toRealPath().startsWith(real);
+            return !leadsUp && visited.add(real);
+        } catch (NoSuchFileException e) {
+            return false; // the comparison reports the removal
+        }
+    }
+
+    private boolean addEntries(Path directory, Predicate<String> wanted) throws IOException {
+        boolean hasData = false;
+        for (Path entry : list(directory)) {
+            if (!wanted.test(InputNames.name(entry))
+                    && !wanted.test(
+                            InputNames.name(InputNames.findTargetOfCopy(entry).orElse(entry)))) {
+                continue;
+            }
+            if (InputNames.isHidden(entry)) {
+                addHidden(entry, true);
+            } else {
+                hasData |= add(entry, name -> true);
+            }
+        }
+        return hasData;
+    }
+
+    /** Writers work in hidden files. A hidden directory may be a huge snapshot, so only its own files count. */
+    private void addHidden(Path entry, boolean isListed) throws IOException {
+        boolean isSign = InputNames.isSignOfJob(entry);
+        FileStamp stamp = !isSign && InputNames.isBookkeeping(entry)
+                ? null
+                : FileStamp.of(entry).orElse(null);
+        if (stamp != null && (isSign || !stamp.isDirectory())) {
+            stamps.put(entry.toString(), stamp);
+        } else if (stamp != null && isListed) {
+            for (Path child : list(entry)) {
+                addHidden(child, false);
+            }
+        }
+    }
+
+    private static List<Path> list(Path directory) throws IOException {
+        try {
+            return CommittedFiles.list(directory);
+        } catch (NoSuchFileException | NotDirectoryException | AccessDeniedException e) {
+            return List.of(); // the comparison or the reader reports it
+        }
+    }
+}

@@ -1,0 +1,142 @@
+package dev.sluice.integration.load;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+
+import dev.sluice.bulkload.input.testing.ExportWriter;
+import dev.sluice.testing.Effort;
+import java.io.Writer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Random;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** B.36: a replace serves one whole export, or exits with 5. */
+@Tag("long")
+final class ChangingInputTest extends LoadCommandFixture {
+    private static final String[] REPLACE = {"--mode=replace", "--force", "--partitions=1"};
+
+    @Test
+    void anExportThatArrivesAtARandomMomentIsServedWholeOrNotAtAll() throws Exception {
+        load(with(REPLACE, export("mon", ExportWriter.ROWS))).exits(0);
+        long seed = Long.getLong("sluice.seeds.first", 0);
+        Random random = new Random(seed);
+        for (int round = 0; round < Effort.count(15, 300); round++) {
+            ExportWriter writer = ExportWriter.values()[round % ExportWriter.values().length];
+            Path place = Files.createDirectory(directory.resolve("round" + round));
+            Path input = ExportWriter.writeMonday(place);
+            String before = servedDay();
+            CompletableFuture<?> writing = CompletableFuture.completedFuture(writer);
+            long delayMs = random.nextInt(200);
+            for (Callable<?> step : writer.steps(place)) {
+                writing = writing.thenRunAsync(
+                        () -> assertDoesNotThrow(step::call),
+                        CompletableFuture.delayedExecutor(delayMs, TimeUnit.MILLISECONDS));
+                delayMs = random.nextInt(5);
+            }
+            Run run = load(with(REPLACE, input.toString()));
+            writing.join();
+            System.out.println("seed " + seed + ", round " + round + ", " + writer + ": " + run.result());
+            run.exits(run.exitCode() == 0 || writer == ExportWriter.LINK ? 0 : 5);
+            assertRows(run.exitCode() == 0 ? servedDay() : before, ExportWriter.ROWS);
+        }
+    }
+
+    /** The build opens the pipe after it has read the first part. */
+    @ParameterizedTest
+    @CsvSource({"RENAME, 5", "LINK, 0"})
+    void anExportArrivesBetweenTwoParts(ExportWriter writer, int exitCode) throws Exception {
+        Path input = ExportWriter.writeMonday(directory);
+        Path pipe = directory.resolve("pipe.csv");
+        assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor())
+                .isZero();
+        CompletableFuture<Run> run =
+                loadUntil("", with(REPLACE, input + "/part-0.csv", pipe.toString(), input.toString()));
+        try (Writer records = Files.newBufferedWriter(pipe)) {
+            records.write("hash_key,value\nkey0,mon0\n");
+            for (Callable<?> step : writer.steps(directory)) {
+                step.call();
+            }
+        }
+        run.join().exits(exitCode);
+        if (exitCode == 0) {
+            assertRows("mon", ExportWriter.ROWS);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        ".part-5.csv.Xy12Ab, replace, 5",
+        "_temporary/0/part, replace, 5",
+        "_started_1, replace, 5",
+        ".part-5.csv.Xy12Ab, merge, 0"
+    })
+    void aTraceOfAWriterIsReported(String name, String mode, int exitCode) throws Exception {
+        Path input = ExportWriter.writeMonday(directory).toRealPath();
+        Files.createDirectories(input.resolve(name).getParent());
+        Files.createFile(input.resolve(name));
+        assertThat(load(input.toString(), "--mode=" + mode, "--partitions=1")
+                        .exits(exitCode)
+                        .err())
+                .contains("is running or has failed");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"rows.parquet, PAR1", "rows.json, '[{'", "rows.csv.gz, ''", "rows.csv, hash_key"})
+    void aTruncatedFileNeedsAPersonOnlyIfItDoesNotGrow(String name, String start) throws Exception {
+        Path file = Files.writeString(directory.resolve(name), start);
+        load(with(REPLACE, file.toString())).exits(1);
+        clockRate = 0;
+        CompletableFuture<Run> run = loadUntil("its writer has finished", with(REPLACE, file.toString()));
+        Files.writeString(file, "more", StandardOpenOption.APPEND);
+        assertThat(run.join().exits(5).result()).isEqualTo("input_changed");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 0", "false, 5"})
+    void anExportThatAppearsDuringTheWaitForAMountMustBeComplete(boolean isComplete, int exitCode) throws Exception {
+        Path input = Files.createDirectory(directory.resolve("exports")).resolve("users/today");
+        clockRate = isComplete ? clockRate : 0;
+        CompletableFuture<Run> run = loadUntil("waiting:", with(REPLACE, input.toString()));
+        Files.move(ExportWriter.writeMonday(input.resolveSibling("next")).toRealPath(), input);
+        if (!isComplete) {
+            awaitMessage(run, "its writer has finished");
+            Files.createFile(input.resolve("part-5.csv"));
+        }
+        run.join().exits(exitCode);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "2027-01-02, 2, no such file or directory",
+        "late.csv, 1, no such file or directory",
+        "empty, 1, has no files"
+    })
+    void aLateExportIsNamedForPeopleAndScripts(String name, int exitCode, String cause) throws Exception {
+        Files.createDirectory(directory.resolve("empty"));
+        Run run = load(with(REPLACE, directory.resolve(name).toString())).exits(exitCode);
+        assertThat(run.err()).contains(name + ": " + cause);
+        assertThat(run.json().path("input_missing").asBoolean()).isTrue();
+        assertThat(load(export("a", 1), "--hash-key=wrong").exits(1).json().has("input_missing"))
+                .isFalse();
+    }
+
+    private String servedDay() {
+        return new String(
+                client.table(app)
+                        .get("key0".getBytes(UTF_8), new byte[0])
+                        .join()
+                        .orElseThrow(),
+                0,
+                "mon".length(),
+                UTF_8);
+    }
+}
