@@ -2,16 +2,48 @@ package dev.sluice.bulkload.input.delimited;
 
 import dev.sluice.bulkload.input.column.ColumnIndexes;
 import java.util.List;
+import java.util.function.IntPredicate;
 
 /**
  * One row of the sample taken from the start of a table.
  *
- * @param fields the fields, including surrounding spaces
- * @param fault the parse error; empty if there is none
+ * @param fields the fields, including surrounding spaces; empty for a bad row
+ * @param fault the parse or decoding error; empty if there is none
+ * @param badText the text of a bad row
  */
-record SampleRow(long line, List<String> fields, String fault) {
+record SampleRow(long line, List<String> fields, String fault, String badText) {
+    boolean isBad() {
+        return !fault.isEmpty();
+    }
+
     boolean isBlank() {
-        return fields.stream().allMatch(String::isBlank);
+        return !isBad() && !hasValues();
+    }
+
+    boolean hasValues() {
+        return !fields.stream().allMatch(String::isBlank);
+    }
+
+    String describeFault() {
+        return "line " + line + ": " + fault;
+    }
+
+    /** Estimates the number of fields in a bad row. */
+    long badFieldCount(char delimiter) {
+        return badTextOutsideQuotes().chars().filter(next -> next == delimiter).count() + 1;
+    }
+
+    /** Whether a bad row has text only in its first field, with this delimiter and with every standard one. */
+    boolean isBadTitle(char delimiter) {
+        IntPredicate isDelimiter = next -> next == delimiter || TableSample.DELIMITERS.contains((char) next);
+        return badTextOutsideQuotes()
+                .chars()
+                .dropWhile(isDelimiter.negate())
+                .allMatch(isDelimiter.or(Character::isWhitespace));
+    }
+
+    private String badTextOutsideQuotes() {
+        return badText.replace("\"\"", "").replaceAll("\"[^\"]*\"", "x");
     }
 
     List<String> names() {

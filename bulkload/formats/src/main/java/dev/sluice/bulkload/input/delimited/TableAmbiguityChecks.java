@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,9 +47,37 @@ final class TableAmbiguityChecks {
         return columns.hasKeyTemplate() ? columns.hashKeyParts().get(0) : columns.hashKey();
     }
 
-    void requireHeader(List<SampleRow> above, SampleRow header, ColumnIndexes columnIndexes) throws IOException {
+    void requireHeader(List<SampleRow> above, SampleRow header, ColumnIndexes columnIndexes, char delimiter)
+            throws IOException {
         requireNoTitle(header, columnIndexes);
         requireTitles(above, header, columnIndexes);
+        boolean isNamed = Stream.concat(Stream.of(keyName()), options.columns().hashKeyParts().stream())
+                .filter(key -> !ColumnIndexes.isNumber(key))
+                .anyMatch(key -> header.names().stream().anyMatch(column -> ColumnName.isSimilar(column, key)));
+        for (SampleRow row : above) {
+            if (row.isBad() && !isTitle(row, header, isNamed, delimiter)) {
+                throw new BadHeaderException(name, row);
+            }
+        }
+    }
+
+    /**
+     * Whether a bad row above the supposed header is neither a record nor the real header.
+     *
+     * @param isNamed true if the key's name identifies the header, whereas a column's number matches any record
+     */
+    static boolean isTitle(SampleRow bad, SampleRow header, boolean isNamed, char delimiter) {
+        int columns = header.fields().size();
+        return (columns > 1 && bad.isBadTitle(delimiter)) || (isNamed && bad.badFieldCount(delimiter) != columns);
+    }
+
+    /** Ends the search for a header, because skipping the row could lose a record. */
+    static final class BadHeaderException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        BadHeaderException(String input, SampleRow row) {
+            super(input + ": " + row.describeFault());
+        }
     }
 
     /** Columns selected by number also match a title line, and the real header would then be read as a row. */
@@ -105,7 +134,7 @@ final class TableAmbiguityChecks {
         }
         List<SampleRow> rows = head.rows(found.records()).stream()
                 .skip(Math.max(0, found.rowsAbove() - 1))
-                .filter(row -> row.fields().size() == found.columnCount() && !row.isBlank() && !UnitsRow.isLine(row))
+                .filter(row -> row.fields().size() == found.columnCount() && row.hasValues() && !UnitsRow.isLine(row))
                 .toList();
         if (rows.size() > 1 && (haveBlanksAfterDelimiters(rows) || areSpacePadded(rows))) {
             throw new IOException(name + ": line " + rows.get(0).line()
@@ -145,7 +174,7 @@ final class TableAmbiguityChecks {
         }
         for (char other : candidates) {
             List<SampleRow> rows = head.rows(head.syntax(other)).stream()
-                    .filter(row -> !row.isBlank())
+                    .filter(SampleRow::hasValues)
                     .toList();
             int count = rows.isEmpty() ? 0 : rows.get(0).fields().size();
             if (count > 1
@@ -170,7 +199,7 @@ final class TableAmbiguityChecks {
         }
         for (char other : TableSample.DELIMITERS) {
             List<SampleRow> rows = head.rows(head.syntax(other)).stream()
-                    .filter(row -> !row.isBlank())
+                    .filter(SampleRow::hasValues)
                     .toList();
             if (other != ',' && isTableWithCommas(rows)) {
                 int count = rows.get(0).fields().size();

@@ -102,7 +102,11 @@ public record TableLayout(
             if (unread != null) {
                 ambiguityChecks.requireNoQuotesAroundRows();
                 requireNoOtherDelimiter(candidates);
-                throw unread;
+                // What looks like a header without the columns may be a title above an undecodable header.
+                throw head.firstUndecodableRow()
+                        .filter(row -> !String.valueOf(unread.getMessage()).contains(row.fault()))
+                        .map(row -> new IOException(unread.getMessage() + ". Also, " + row.describeFault(), unread))
+                        .orElse(unread);
             }
             return null;
         }
@@ -113,13 +117,13 @@ public record TableLayout(
             boolean isWellFormed = true;
             for (int i = skipped; i < rows.size(); i++) {
                 SampleRow row = rows.get(i);
-                if (!row.fault().isEmpty()) {
+                if (row.isBad()) {
                     isWellFormed = false;
                     if (malformed == null) {
-                        malformed = new IOException(name + ": line " + row.line() + ": " + row.fault());
+                        malformed = new IOException(name + ": " + row.describeFault());
                     }
                 }
-                if (row.isBlank()) {
+                if (!row.hasValues()) {
                     continue;
                 }
                 int count = row.fields().size();
@@ -128,7 +132,8 @@ public record TableLayout(
                         List<String> names = row.names();
                         DirectoryColumns added = directories.without(names);
                         ColumnIndexes columnIndexes = ColumnIndexes.named(options.columns(), added.appendedTo(names));
-                        ambiguityChecks.requireHeader(rows.subList(skipped, i), row, columnIndexes);
+                        ambiguityChecks.requireHeader(
+                                rows.subList(skipped, i), row, columnIndexes, (char) form.delimiter());
                         long unitsLine = UnitsRow.line(rows.subList(i + 1, rows.size()), columnIndexes);
                         return new TableLayout(
                                 form, i + 1, count, columnIndexes, new PackedStrings(names), unitsLine, added);
@@ -141,6 +146,8 @@ public record TableLayout(
                             List.of(),
                             0,
                             directories);
+                } catch (TableAmbiguityChecks.BadHeaderException e) {
+                    throw e;
                 } catch (ColumnIndexes.UnclearHeaderException e) {
                     throw new IOException(name + ": line " + row.line() + ": " + e.getMessage(), e);
                 } catch (IOException e) {

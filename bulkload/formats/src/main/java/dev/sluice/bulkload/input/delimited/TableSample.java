@@ -70,14 +70,25 @@ public final class TableSample {
     /** Without a column's name to look for, the delimiter is the one that splits the most rows like the header. */
     InputSample guessRecords() throws IOException {
         List<SampleRow> table = List.of();
+        char best = ',';
         for (char delimiter :
                 options.delimiter().or(() -> declared).map(List::of).orElse(DELIMITERS)) {
             List<SampleRow> rows = rowsLikeHeader(delimiter);
             if (score(rows) > score(table)) {
                 table = rows;
+                best = delimiter;
             }
         }
         boolean hasHeader = options.hasHeader() && format != RowFormat.POSTGRES && format != RowFormat.MYSQL;
+        if (hasHeader && !table.isEmpty()) {
+            for (SampleRow row : rows(syntax(best))) {
+                if (row.isBad()
+                        && row.line() < table.get(0).line()
+                        && !TableAmbiguityChecks.isTitle(row, table.get(0), false, best)) {
+                    throw new TableAmbiguityChecks.BadHeaderException(in.name(), row);
+                }
+            }
+        }
         List<String> header = table.isEmpty() ? List.of() : table.get(0).names();
         List<String> names = new ArrayList<>();
         Set<String> seen = new HashSet<>();
@@ -100,7 +111,7 @@ public final class TableSample {
     private List<SampleRow> rowsLikeHeader(char delimiter) throws IOException {
         List<SampleRow> rows = rows(syntax(delimiter)).stream()
                 .skip(declared.isPresent() ? 1 : 0)
-                .filter(row -> !row.isBlank())
+                .filter(SampleRow::hasValues)
                 .toList();
         boolean isTable = rows.stream().filter(row -> row.filledCount() > 1).count() * 2 >= rows.size();
         List<SampleRow> below = rows.stream()
@@ -128,12 +139,9 @@ public final class TableSample {
 
     boolean hasRows() throws IOException {
         List<SampleRow> samples = rowsWithDefaultDelimiter();
-        List<SampleRow> rows = samples.stream()
-                .filter(row -> row.fault().isEmpty() && !row.isBlank())
-                .toList();
-        Optional<SampleRow> first = samples.stream()
-                .filter(row -> !row.fault().isEmpty() || !row.isBlank())
-                .findFirst();
+        List<SampleRow> rows = samples.stream().filter(SampleRow::hasValues).toList();
+        Optional<SampleRow> first =
+                samples.stream().filter(row -> !row.isBlank()).findFirst();
         if (isTruncated && first.isPresent() && first.get().fault().startsWith(RecordReader.NOT_CLOSED)) {
             // The first row may be an overlong quoted field. Accept only consistent rows in a table without a header.
             return !options.hasHeader() && !rows.isEmpty() && haveSameColumns(rows);
@@ -143,18 +151,28 @@ public final class TableSample {
 
     /** Explains why a truncated sample has no rows. A quote that opens in the sample may close beyond it. */
     String explainMissingRows() throws IOException {
-        Optional<SampleRow> first = rowsWithDefaultDelimiter().stream()
-                .filter(row -> !row.fault().isEmpty())
-                .findFirst();
+        Optional<SampleRow> first =
+                rowsWithDefaultDelimiter().stream().filter(SampleRow::isBad).findFirst();
         if (first.isPresent() && first.get().fault().endsWith(RecordReader.TOO_MANY_COLUMNS)) {
-            return "line " + first.get().line() + ": " + first.get().fault();
+            return first.get().describeFault();
         }
         if (head[0] == 0) {
             return "line 1: " + ZeroBytes.PROBLEM;
         }
+        Optional<SampleRow> undecodable = firstUndecodableRow();
+        if (undecodable.isPresent()) {
+            return undecodable.get().describeFault();
+        }
         return first.map(row -> "line " + row.line() + ": ").orElse("")
                 + "the first record exceeds the limit of " + RecordReader.RECORD_BYTES_MAX
                 + " bytes, or has an unclosed quote";
+    }
+
+    /** Ignores quotes, so that the result does not depend on the delimiter. */
+    Optional<SampleRow> firstUndecodableRow() throws IOException {
+        return rows(syntax(',', false, false)).stream()
+                .filter(row -> row.badText().contains("\ufffd"))
+                .findFirst();
     }
 
     private List<SampleRow> rowsWithDefaultDelimiter() throws IOException {
@@ -173,7 +191,7 @@ public final class TableSample {
     boolean hasSameColumns(TableLayout found) throws IOException {
         return haveSameColumns(rows(found.records()).stream()
                 .skip(Math.max(0, found.rowsAbove() - 1))
-                .filter(row -> !row.isBlank())
+                .filter(SampleRow::hasValues)
                 .toList());
     }
 
@@ -225,7 +243,7 @@ public final class TableSample {
 
     private List<SampleRow> parse(RecordSyntax form) throws IOException {
         List<SampleRow> rows = new ArrayList<>();
-        InputBytes text = InputBytes.of(head);
+        InputBytes text = in.withText(head);
         try (RecordReader records = new RecordReader(text, form)) {
             int fieldsKept = 0;
             while (rows.size() < ROWS_MAX && fieldsKept <= RecordReader.COLUMNS_MAX) {
@@ -245,7 +263,8 @@ public final class TableSample {
                     }
                     fault = e.row().reason();
                 }
-                rows.add(new SampleRow(records.line(), fields, fault));
+                rows.add(new SampleRow(
+                        records.line(), fields, fault, fault.isEmpty() ? "" : new String(records.raw(), UTF_8)));
                 fieldsKept += fields.size();
             }
         }

@@ -26,7 +26,7 @@ final class UnitsRow {
      * @param below the sample rows below the header
      */
     static long line(List<SampleRow> below, ColumnIndexes columnIndexes) {
-        List<SampleRow> rows = below.stream().filter(row -> !row.isBlank()).toList();
+        List<SampleRow> rows = below.stream().filter(SampleRow::hasValues).toList();
         if (rows.size() < 2
                 || !NO_KEY.matcher(rows.get(0).field(columnIndexes.hashKey())).matches()) {
             return 0;

@@ -222,11 +222,20 @@ public final class InputBytes implements AutoCloseable {
 
     /** Wraps UTF-8 text that is already in memory. */
     public static InputBytes of(byte[] text) throws IOException {
+        return of(text, "", UTF_8);
+    }
+
+    /** Wraps a part of this input's text, with the same name and original encoding. */
+    public InputBytes withText(byte[] part) throws IOException {
+        return of(part, name, encoding());
+    }
+
+    private static InputBytes of(byte[] text, String name, Charset encoding) throws IOException {
         Opener<Text> opener = () -> {
             CountingStream counted = new CountingStream(new ByteArrayInputStream(text));
-            return new Text(counted, counted, UTF_8, List.of(), 0, Optional.empty());
+            return new Text(counted, counted, encoding, List.of(), 0, Optional.empty());
         };
-        return new InputBytes(opener, null, opener.open(), "", text.length);
+        return new InputBytes(opener, null, opener.open(), name, text.length);
     }
 
     /** Returns the next bytes without consuming them: at least the given number, unless the input is shorter. */
