@@ -95,6 +95,7 @@ final class InputFiles implements BlockSource {
     private Map<String, String> description = Map.of();
     private final Map<Path, Boolean> isParquet = new ConcurrentHashMap<>();
 
+    private final EmptyParts emptyParts = new EmptyParts();
     private int next;
     private Optional<Path> temporaryDirectory = Optional.empty();
     private StopSignal stop = new StopSignal();
@@ -243,8 +244,9 @@ final class InputFiles implements BlockSource {
                 }
                 source = openedAhead.isEmpty() ? startText() : openedAhead.removeFirst();
                 current = source;
-                next++;
-                if (!recordsPath.isEmpty() && !(source instanceof JsonRows)) {
+                Input input = inputs.get(next++);
+                emptyParts.check(input.pieces().get(0), input.pieces().contains(input.given()), source, recordsPath);
+                if (!recordsPath.isEmpty() && !(source instanceof JsonRows) && !EmptyParts.isEmpty(source)) {
                     throw new IOException(
                             inputName() + ": --records applies only to JSON; if this is JSON, add --format=jsonl");
                 }

@@ -203,6 +203,11 @@ public final class DelimitedRows implements BlockSource, InputSample.Source {
         return in.decompressedSlices();
     }
 
+    /** Whether the input has only white space. */
+    public boolean isBlank() throws IOException {
+        return layout == null && InputBytes.isBlank(in.head(InputBytes.BUFFER_BYTES));
+    }
+
     private void slice(TableLayout known, BlockReading reading, int slicesAhead) {
         FieldDecoder fields = decoder;
         if (!maySlice || in.isSliced() || fields == null) {

@@ -22,6 +22,10 @@ final class JsonLayout {
         return new JsonLayout(head).hasLines();
     }
 
+    static boolean isArray(byte[] head) {
+        return new JsonLayout(head).next() == '[';
+    }
+
     private boolean hasLines() {
         int first = next();
         if (first != '{') {

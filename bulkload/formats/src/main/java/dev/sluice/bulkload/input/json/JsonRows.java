@@ -190,6 +190,17 @@ public final class JsonRows implements BlockSource, InputSample.Source {
         return in.decompressedSlices();
     }
 
+    /** Whether the input has only white space. */
+    public boolean isBlank() throws IOException {
+        begin();
+        return InputBytes.isBlank(head);
+    }
+
+    public boolean isArray() throws IOException {
+        begin();
+        return JsonLayout.isArray(head);
+    }
+
     private void begin() throws IOException {
         if (!hasStarted) {
             head = in.head(InputBytes.BUFFER_BYTES);

@@ -31,6 +31,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -252,6 +253,12 @@ public final class InputBytes implements AutoCloseable {
             limit += Math.max(read, 0);
         }
         return Arrays.copyOf(buffer, limit);
+    }
+
+    /** Whether a {@link #head} of {@link #BUFFER_BYTES} is a whole input of white space. */
+    public static boolean isBlank(byte[] head) {
+        return head.length < BUFFER_BYTES
+                && IntStream.range(0, head.length).allMatch(at -> Character.isWhitespace(head[at]));
     }
 
     /** Throws if the bytes read on the given line are not valid in the input's encoding. */
