@@ -72,7 +72,7 @@ final class S3ClientSource implements AutoCloseable {
 
     private SdkHttpClient buildHttp() {
         SdkHttpClient apache = Apache5HttpClient.builder()
-                .dnsResolver(lookups)
+                .dnsResolver(new ReachableFirstResolver(lookups, settings.timeoutMs()))
                 .maxConnections(settings.connectionsMax())
                 .connectionTimeout(Duration.ofMillis(settings.timeoutMs()))
                 // No limit, because StallGuard sets one for each request.
