@@ -40,6 +40,7 @@ public final class RowReaders {
             Map.entry(".json", RowFormat.JSON_LINES),
             Map.entry(".jsonl", RowFormat.JSON_LINES),
             Map.entry(".ndjson", RowFormat.JSON_LINES),
+            Map.entry(".geojson", RowFormat.JSON_LINES),
             Map.entry(".parquet", RowFormat.PARQUET),
             // Unsupported, but listed so that content detection can give a helpful error.
             Map.entry(".xlsx", RowFormat.CSV),
@@ -98,7 +99,7 @@ public final class RowReaders {
             }
         }
         throw new IllegalArgumentException(file
-                + ": cannot infer the format from the file name, expected .csv, .tsv, .tab, .txt, .json, .jsonl, .ndjson or"
+                + ": cannot infer the format from the file name, expected .csv, .tsv, .tab, .txt, .json, .jsonl, .ndjson, .geojson or"
                 + " .parquet, all but the last also with .gz, .zst, .bz2 or .xz; or use --format");
     }
 

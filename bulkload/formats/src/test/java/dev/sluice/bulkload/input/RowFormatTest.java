@@ -354,6 +354,7 @@ class RowFormatTest {
         assertThat(RowReaders.formatOfName(Path.of("x.CSV"))).isEqualTo(RowFormat.CSV);
         assertThat(RowReaders.formatOfName(Path.of("x.tsv"))).isEqualTo(RowFormat.TSV);
         assertThat(RowReaders.formatOfName(Path.of("x.ndjson.gz"))).isEqualTo(RowFormat.JSON_LINES);
+        assertThat(RowReaders.formatOfName(Path.of("x.geojson"))).isEqualTo(RowFormat.JSON_LINES);
         assertThatThrownBy(() -> RowReaders.formatOfName(Path.of("x.doc"))).hasMessageContaining("x.doc");
         assertThat(RowFormat.ofWord("jsonl")).isEqualTo(RowFormat.JSON_LINES);
         assertThatThrownBy(() -> RowFormat.ofWord("xml")).hasMessageContaining("xml");
