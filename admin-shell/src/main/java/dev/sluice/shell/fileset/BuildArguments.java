@@ -141,7 +141,7 @@ public final class BuildArguments {
                     RowSource rows = open(input, remote, version -> {})) {
                 return BuildPreview.print(
                         rows,
-                        ColumnPreview.find(spec, rows),
+                        ColumnPreview.find(spec, rows, badRowsMax(), stop),
                         badRowsMax(),
                         spec.commandLine().getOut(),
                         err);

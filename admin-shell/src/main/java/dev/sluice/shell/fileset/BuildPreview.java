@@ -21,7 +21,7 @@ import java.util.Optional;
 
 /** Prints how a build would read its input: what was detected, and the first rows. */
 final class BuildPreview {
-    static final String NOTE = "Preview only: nothing was written, and later records were not checked.";
+    private static final String NOTE = "Preview only: nothing was written, and later records were not checked.";
 
     private static final int ROWS_SHOWN = 10;
     private static final int FIELDS_SHOWN = 30;

@@ -3,17 +3,19 @@ package dev.sluice.shell.fileset;
 import dev.sluice.bulkload.build.Columns;
 import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.bulkload.input.InputSamples;
+import dev.sluice.bulkload.input.KeyCheck;
 import dev.sluice.bulkload.input.column.ColumnName;
 import dev.sluice.bulkload.input.column.InputSample;
+import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.text.ControlCharacters;
 import dev.sluice.common.text.Launcher;
 import dev.sluice.common.text.Secrets;
+import dev.sluice.common.view.CountFormat;
 import dev.sluice.common.view.TextTable;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -25,27 +27,38 @@ import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
-/** The preview of a command that has not chosen its key or its values: the columns, the first records, and a complete command. */
-record ColumnPreview(ParseResult given, InputSample sample) {
+/** The preview of a command that has not chosen its key or its values: the columns, the first records, and a complete command if the key is evident. */
+record ColumnPreview(ParseResult given, InputSample sample, KeySuggestion keys) {
     /** Wider tables have a line for each column, instead of one for each record. */
     private static final int COLUMNS_ACROSS_MAX = 8;
 
     private static final int RECORDS_ACROSS = 3;
 
     /** Empty if the options and the default names select the key and the values. */
-    static Optional<ColumnPreview> find(CommandSpec command, RowSource rows) {
+    static Optional<ColumnPreview> find(CommandSpec command, RowSource rows, long badRowsMax, StopSignal stop)
+            throws IOException, StoppedException {
         ParseResult given = command.commandLine().getParseResult();
         if (hasAny(given, "--hash-key", "--key") && hasAny(given, "--value", "--fields")) {
             return Optional.empty();
         }
+        Optional<ColumnPreview> found;
         try {
-            return InputSamples.of(rows)
-                    .map(sample -> new ColumnPreview(given, sample))
+            found = InputSamples.of(rows)
+                    .map(sample -> new ColumnPreview(given, sample, KeySuggestion.NONE))
                     .filter(ColumnPreview::isNeeded);
         } catch (IOException e) {
             LoggerFactory.getLogger(ColumnPreview.class).debug("reading the rows reports this, if it affects them", e);
             return Optional.empty();
         }
+        if (found.isEmpty()
+                || !found.get().lacksKey()
+                || !found.get().sample.recordsAdvice().isEmpty()) {
+            return found;
+        }
+        // This must precede the reading of rows, which consumes a stream.
+        InputSample sample = found.get().sample;
+        return Optional.of(new ColumnPreview(
+                given, sample, KeySuggestion.find(sample, new KeyCheck(rows, sample, badRowsMax, stop))));
     }
 
     private static boolean hasAny(ParseResult given, String... options) {
@@ -70,37 +83,36 @@ record ColumnPreview(ParseResult given, InputSample sample) {
     }
 
     private boolean hasColumn(String name) {
-        return sample.columns().stream().anyMatch(column -> ColumnName.isSimilar(column, name));
+        return Stream.concat(sample.columns().stream(), sample.scalars().stream())
+                .anyMatch(column -> ColumnName.isSimilar(column, name));
     }
 
     void print(PrintWriter out) {
-        out.println(table());
-        out.println(BuildPreview.NOTE);
+        if (!sample.records().isEmpty()) {
+            out.println(table());
+        }
+        out.println("Preview only: nothing was written.");
+        if (!sample.recordsAdvice().isEmpty() && !hasAny(given, "--hash-key")) {
+            out.println("No command is suggested: " + sample.recordsAdvice() + ".");
+            out.flush();
+            return;
+        }
         List<String> added = new ArrayList<>();
         if (!sample.recordsPath().isEmpty()) {
             added.add(option("--records", sample.recordsPath()));
         }
         if (lacksKey()) {
-            Optional<String> key = guessKey();
-            if (key.isEmpty()) {
-                out.println("Every column is nested: name a field in one as the key, such as --hash-key COLUMN.FIELD.");
-                out.flush();
+            if (keys.key().isEmpty()) {
+                printCandidates(out, added);
                 return;
             }
-            out.println(
-                    distinctValues(key.get()) == sample.records().size()
-                            ? "The key below is a guess: check that it identifies a record."
-                            : "No column identifies these records: add columns to the key below, as in --hash-key a,b.");
-            // Even after an equals sign, a name such as -a is taken for an option.
-            added.add(
-                    key.get().startsWith("-")
-                            ? option("--key", "{" + key.get() + "}")
-                            : option("--hash-key", key.get()));
+            String key = keys.key().get().key();
+            out.println("The key below is " + finding(keys.key().get()) + ".");
+            added.add(keyOption(key));
             addUnlessGiven(added, "--duplicates", "refuse");
         }
         if (lacksValues()) {
-            added.add(
-                    option(sample.columns().size() == 1 || hasAny(given, "--sort-key") ? "--value" : "--fields", "*"));
+            added.add(valuesOption());
         }
         if (!hasAny(given, "--ttl", "--ttl-seconds", "--expire-at") && hasColumn(Columns.DEFAULTS.ttlSeconds())) {
             out.println("The column ttl makes its records expire: add --ttl='' if it is data.");
@@ -144,21 +156,41 @@ record ColumnPreview(ParseResult given, InputSample sample) {
         return value == null ? "null" : BuildPreview.cell(value);
     }
 
-    /** Among the columns with the most distinct values, the first that is named like a key. */
-    private Optional<String> guessKey() {
-        return sample.columns().stream()
-                .filter(name -> !name.isEmpty() && !sample.nested().contains(name))
-                .max(Comparator.comparingLong(this::distinctValues)
-                        .thenComparing(name -> ColumnName.isSimilar(name, "id"))
-                        .thenComparing(name -> name.matches("(?i:(.*[ _-])?(id|uuid|key))|.*[a-z](Id|ID)")));
+    private void printCandidates(PrintWriter out, List<String> added) {
+        out.println("No command is suggested, because no column is evidently the key.");
+        if (!keys.candidates().isEmpty()) {
+            TextTable table = TextTable.columns("key candidates", "columns", "finding");
+            keys.candidates().forEach(candidate -> table.add(candidate.key(), finding(candidate)));
+            out.println();
+            out.println(table);
+        }
+        added.add("--hash-key COLUMNS");
+        addUnlessGiven(added, "--duplicates", "refuse");
+        if (lacksValues()) {
+            added.add(valuesOption());
+        }
+        out.println("Choose the columns that identify a record, and add: " + String.join(" ", added));
+        out.println("Separate several columns with commas, and name a nested field as COLUMN.FIELD.");
+        out.flush();
     }
 
-    private long distinctValues(String name) {
-        return sample.records().stream()
-                .map(record -> ByteBuffer.wrap(record.getOrDefault(name, new byte[0])))
-                .filter(ByteBuffer::hasRemaining)
-                .distinct()
-                .count();
+    private static String finding(KeyCheck.Result result) {
+        String records = CountFormat.of(result.records(), "record");
+        return result.isUnique()
+                ? "unique in "
+                        + (result.isComplete()
+                                ? "the whole input (" + records + ")"
+                                : records + ", and the rest was not checked")
+                : result.problem();
+    }
+
+    /** Even after an equals sign, a name such as -a is taken for an option. */
+    private static String keyOption(String key) {
+        return key.startsWith("-") ? option("--key", "{" + key + "}") : option("--hash-key", key);
+    }
+
+    private String valuesOption() {
+        return option(sample.columns().size() == 1 || hasAny(given, "--sort-key") ? "--value" : "--fields", "*");
     }
 
     private String appName() {

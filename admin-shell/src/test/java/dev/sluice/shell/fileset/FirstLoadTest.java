@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -38,10 +39,10 @@ final class FirstLoadTest {
                 List.of("a.csv", ",city\nk1,Oslo\nk2,Rome\n"),
                 List.of("it's $HOME.csv", "`it's $(echo a), *`,city\nk1,Oslo\nk2,Oslo\n"),
                 List.of("a.csv", "`-a\nb`,city\nk1,Oslo\nk2,Oslo\n"),
-                List.of("a.tsv", "city\t@a\nOslo\tk1\nOslo\tk2\n"),
+                List.of("a.tsv", "city\t@id\nOslo\tk1\nOslo\tk2\n"),
                 List.of("a.csv", "a,b,c,d,e,f,g,city,userId\n1,2,3,4,5,6,7,Oslo,k1\n"),
                 List.of("a.csv", "hash_key,city\nk1,Oslo\n"),
-                List.of("a.jsonl", "{`id`:{`a`:1},`name`:`k1`,`city`:`Oslo`}\n{`id`:{`a`:2},`name`:`k2`}\n"),
+                List.of("a.jsonl", "{`id`:{`a`:1},`sku`:`k1`,`city`:`Oslo`}\n{`id`:{`a`:2},`sku`:`k2`}\n"),
                 List.of("a.json", "{`links`:[{}],\n`result`:{`my items`:[{`id`:`k1`,`city`:`Oslo`}]}}"));
     }
 
@@ -59,16 +60,92 @@ final class FirstLoadTest {
         assertThat(run(0, words)).containsPattern("\"k1\" +\"city\" +\"Oslo\"");
     }
 
+    static Stream<List<String>> unclearInputs() {
+        return Stream.of(
+                List.of(
+                        "a.csv",
+                        "Country,Year,People\n"
+                                + lines(60, i -> "C" + i / 30 + "," + (1990 + i % 30) + "," + (5000 + i)),
+                        "Country,Year +unique"),
+                List.of("a.csv", "depth,mass\n1.5,300\n2.5,412\n", "no column is evidently"),
+                List.of("a.csv", "id,v\n" + lines(40_001, i -> i % 40_000 + ",text"), "id +repeats in record 40001"),
+                List.of("a.csv", "id,v\n" + lines(30, i -> i + ",1") + ",1\n", "line 32: has no key"),
+                List.of("a.csv", "order_id,item_id\n1,7\n1,8\n2,9\n", "item_id +unique"),
+                List.of("a.jsonl", lines(3, i -> "{`author`:{`id`:" + i + "},`n`:1}"), "author.id +unique"),
+                List.of(
+                        "a.json",
+                        "{`features`:[{`type`:`Feature`,`properties`:{`name`:`a`}}]}",
+                        "(?s)properties.name +unique.*--records features"),
+                List.of(
+                        "a.json",
+                        "{`meta`:{`view`:{`columns`:[{`id`:1},{`id`:2}]}},`data`:[[1,2]]}",
+                        "data holds arrays"),
+                List.of("a.json", "{`sources`:[{`id`:1}],`data`:[]}", "data is empty"),
+                List.of("a.json", "{`users`:[{`id`:1}],`posts`:[{`id`:1}]}", "--records=users or --records=posts"));
+    }
+
+    @ParameterizedTest(name = "{index}")
+    @MethodSource("unclearInputs")
+    void weakEvidenceGivesCandidatesInsteadOfACommand(List<String> input) throws Exception {
+        assertThat(run(0, "load", write(input.get(0), input.get(1)), "--preview"))
+                .doesNotContain("This command")
+                .containsPattern(input.get(2));
+    }
+
+    static Stream<List<String>> clearInputs() {
+        return Stream.of(
+                List.of("a.csv", "price,sku\n1,a\n2,b\n", "--hash-key sku "),
+                List.of("a.csv", "user_id,order_id\n" + lines(100, i -> i % 50 + "," + i), "--hash-key order_id "),
+                List.of(
+                        "a.geojson",
+                        "{`features`:[{`type`:`Feature`,`properties`:{`id`:1}}]}",
+                        "--records features --hash-key properties.id "),
+                List.of("a.json", "{`notes`:[{`id`:1},{`id`:2}],`data`:[{`id`:1}]}", "--records data --hash-key id "));
+    }
+
+    @ParameterizedTest(name = "{index}")
+    @MethodSource("clearInputs")
+    void goodEvidenceGivesACommand(List<String> input) throws Exception {
+        assertThat(run(0, "load", write(input.get(0), input.get(1)), "--preview"))
+                .contains("This command", input.get(2));
+    }
+
+    @Test
+    void aKeyMustBeUniqueAcrossPartitions() throws Exception {
+        write("day=1/a.csv", "id,v\n1,1\n");
+        write("day=2/a.csv", "id,v\n2,1\n");
+        assertThat(run(0, "load", directory, "--preview")).contains("--hash-key id ");
+
+        write("day=3/a.csv", "id,v\n1,1\n");
+        assertThat(run(0, "load", directory, "--preview"))
+                .doesNotContain("This command")
+                .containsPattern("id,day +unique");
+        assertThat(run(0, "load", directory, "--sort-key=day", "--preview")).contains("--hash-key id ");
+
+        for (int id = 10; id < 110; id++) {
+            write("day=1/" + id + ".csv", "id,v\n" + id + ",1\n");
+        }
+        assertThat(run(0, "load", directory, "--preview"))
+                .doesNotContain("This command")
+                .contains("the rest was not checked");
+        assertThat(run(0, "load", directory.resolve("day=1"), "--preview"))
+                .contains("--hash-key id ", "the rest was not checked");
+    }
+
+    private static String lines(int count, IntFunction<String> line) {
+        return IntStream.range(0, count).mapToObj(line).collect(Collectors.joining("\n", "", "\n"));
+    }
+
     @Test
     void aSuggestionKeepsTheGivenOptionsAndStatesTheirEffect() throws Exception {
-        Path file = write("people.csv.txt", "id,city\n1,Oslo\n1,Oslo\n");
+        Path file = write("people.csv.txt", "id,city\n1,Oslo\n2,Oslo\n");
 
         assertThat(run(0, "load", file, "--mode=replace", "--hash-key", "city", "--preview", "-a", "x"))
                 .contains("replaces all rows")
                 .endsWith(file + " --mode=replace --hash-key city --fields '*' -a x\n");
         assertThat(run(0, "fileset", "build", file, "--preview"))
                 .contains(
-                        "No column identifies",
+                        "unique in the whole input (2 records)",
                         "sluice fileset build " + file,
                         "--app people --root sets --partitions 4");
         assertThat(run(0, "load", file, "--no-header", "--preview"))
@@ -163,6 +240,7 @@ final class FirstLoadTest {
     }
 
     private Path write(String name, String text) throws Exception {
+        Files.createDirectories(directory.resolve(name).getParent());
         return Files.writeString(directory.resolve(name), text.replace('`', '"'));
     }
 

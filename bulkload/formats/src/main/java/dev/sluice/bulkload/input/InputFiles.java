@@ -395,11 +395,60 @@ final class InputFiles implements BlockSource {
             } else {
                 break;
             }
-            if (!sample.records().isEmpty()) {
+            if (!sample.records().isEmpty() || !sample.recordsAdvice().isEmpty()) {
                 return Optional.of(sample);
             }
         }
         return Optional.empty();
+    }
+
+    int inputCount() {
+        return inputs.size();
+    }
+
+    boolean isStream(int index) {
+        Path file = inputs.get(index).pieces().get(0);
+        return file.equals(RowReaders.STANDARD_INPUT) || !FileFaults.isRegularFile(file);
+    }
+
+    /** Opens an input after {@link #sample}, with other columns. Of a stream, only the start is available, and only if it is the first input. */
+    RowSource reopen(int index, Columns columns, String guessedPath) throws IOException {
+        Input input = inputs.get(index);
+        Path file = input.pieces().get(0);
+        ReadContext context = new ReadContext(
+                new ReadOptions(
+                        columns,
+                        options.hasHeader(),
+                        options.encoding(),
+                        options.delimiter(),
+                        options.hasQuotes(),
+                        options.skipsBlanks(),
+                        options.hasBytea(),
+                        options.hasByteaAsText()),
+                recordsPath.isEmpty() ? guessedPath : recordsPath,
+                table == null ? DirectoryColumns.of(input.given(), file) : DirectoryColumns.NONE,
+                new ExpiryParser(),
+                new InputFindings(columns),
+                false);
+        if (table != null) {
+            return ParquetRows.open(file, table.view(index, temporaryDirectory), context);
+        }
+        return isStream(index) && current instanceof InputSample.Source sampled
+                ? sampled.readStart(context)
+                : open(input, context);
+    }
+
+    /** The partition columns of an input, with their values. */
+    Map<String, @Nullable Object> partitionValues(int index) throws IOException {
+        if (table != null) {
+            return table.partitionValues(index);
+        }
+        Map<String, @Nullable Object> values = new LinkedHashMap<>();
+        Input input = inputs.get(index);
+        DirectoryColumns.of(input.given(), input.pieces().get(0))
+                .columns()
+                .forEach(column -> values.put(column.name(), column.value()));
+        return values;
     }
 
     Columns columns() {
@@ -685,6 +734,11 @@ final class InputFiles implements BlockSource {
         version.onOpen(first);
         ReadContext context = new ReadContext(
                 options, recordsPath, DirectoryColumns.of(input.given(), first), expiry, findings, isLast);
+        return open(input, context);
+    }
+
+    private RowSource open(Input input, ReadContext context) throws IOException {
+        Path first = input.pieces().get(0);
         if (first.equals(RowReaders.STANDARD_INPUT)) {
             RowFormat indicated = format.isPresent() ? format.get() : RowReaders.formatOfName(first);
             return RowReaders.open(indicated, new StoppableInput(System.in, stop), input.name(), 0, context);

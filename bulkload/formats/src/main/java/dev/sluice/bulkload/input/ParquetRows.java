@@ -34,7 +34,6 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -112,11 +111,11 @@ final class ParquetRows implements BlockSource {
             ParquetInput.Column row = table == null ? input.row() : input.rowOf(table);
             List<String> names = row.fieldNames();
             Map<String, ParquetInput.Selection> selected = new HashMap<>();
-            Set<String> nested = new HashSet<>();
+            List<String> scalars = new ArrayList<>();
             for (int i = 0; i < names.size(); i++) {
                 selected.put(names.get(i), row.field(i).select(Form.FIELD));
-                if (row.field(i).isNested()) {
-                    nested.add(names.get(i));
+                if (!row.field(i).isNested()) {
+                    scalars.add(names.get(i));
                 }
             }
             List<Map<String, byte[]>> records = new ArrayList<>();
@@ -127,7 +126,7 @@ final class ParquetRows implements BlockSource {
                     records.add(values);
                 }
             }
-            return new InputSample(names, nested, records, "");
+            return new InputSample(names, scalars, records, "", "");
         } catch (BadRowException e) {
             throw new IOException(file + ": " + e.getMessage(), e);
         }

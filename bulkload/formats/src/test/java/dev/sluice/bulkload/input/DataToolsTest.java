@@ -53,6 +53,8 @@ class DataToolsTest {
     void wrappedRowsAndOtherFormatsHaveARemedy() {
         assertThatThrownBy(() -> read(write(directory, "a.json", "{\"Items\":[{\"hash_key\":1}],\"Count\":1}")))
                 .hasMessageContaining("--records=Items");
+        String longMetadata = "{\"meta\":{\"columns\":[{},{\"a\":\"" + "x".repeat(300_000) + "\"}]},\"data\":[[1]]}";
+        assertThatThrownBy(() -> read(write(directory, "a.json", longMetadata))).hasMessageNotContaining("--records");
         assertThatThrownBy(() -> read(write(directory, "a.json", "{\"columns\":[\"hash_key\"],\"data\":[[1]]}")))
                 .hasMessageContaining("orient=\"records\"");
         assertThatThrownBy(() -> read(write(directory, "a.feather", "ARROW1\0\0rest")))

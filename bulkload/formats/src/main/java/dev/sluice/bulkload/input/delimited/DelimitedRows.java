@@ -10,6 +10,7 @@ import dev.sluice.bulkload.build.ReadOptions;
 import dev.sluice.bulkload.build.Row;
 import dev.sluice.bulkload.build.RowBlock;
 import dev.sluice.bulkload.build.RowFormat;
+import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.bulkload.input.column.Cell;
 import dev.sluice.bulkload.input.column.ColumnIndexes;
 import dev.sluice.bulkload.input.column.DeleteFlag;
@@ -232,6 +233,11 @@ public final class DelimitedRows implements BlockSource, InputSample.Source {
     @Override
     public InputSample sample() throws IOException {
         return TableSample.of(in, format, options).guessRecords();
+    }
+
+    @Override
+    public RowSource readStart(ReadContext other) throws IOException {
+        return new DelimitedRows(in.copyOfStart(), format, isFormatExplicit, other);
     }
 
     @Override

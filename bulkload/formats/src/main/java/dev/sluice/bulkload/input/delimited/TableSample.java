@@ -104,7 +104,7 @@ public final class TableSample {
             row.fields().forEach(field -> values.put(names.get(values.size()), field.getBytes(UTF_8)));
             records.add(values);
         }
-        return new InputSample(names, Set.of(), records, "");
+        return new InputSample(names, names, records, "", "");
     }
 
     /** The rows that have as many columns as the first row that is no title. */

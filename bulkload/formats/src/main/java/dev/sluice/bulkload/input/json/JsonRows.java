@@ -14,6 +14,7 @@ import dev.sluice.bulkload.build.Columns;
 import dev.sluice.bulkload.build.RecordEncoder;
 import dev.sluice.bulkload.build.Row;
 import dev.sluice.bulkload.build.RowBlock;
+import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.bulkload.input.column.Cell;
 import dev.sluice.bulkload.input.column.ColumnIndexes;
 import dev.sluice.bulkload.input.column.ColumnName;
@@ -31,7 +32,6 @@ import dev.sluice.bulkload.input.text.RecordReader;
 import dev.sluice.bulkload.input.text.RecordSyntax;
 import dev.sluice.bulkload.input.text.TextSlices;
 import dev.sluice.bulkload.input.text.ZeroBytes;
-import dev.sluice.common.text.Launcher;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -119,20 +119,23 @@ public final class JsonRows implements BlockSource, InputSample.Source {
     }
 
     private String arrayAdvice() {
-        return JsonSample.findArray(head)
-                .filter(path -> !path.equals(context.recordsPath()))
-                .map(path -> "; if the records are in the array " + ColumnName.formatForMessage(path)
-                        + ", use --records=" + Launcher.quote(path))
-                .orElse("");
+        String advice = new RecordArrays(head).advice(context.recordsPath());
+        return advice.isEmpty() ? "" : "; " + advice;
     }
 
     @Override
     public InputSample sample() throws IOException {
         begin();
         InputSample sample = JsonSample.of(head, context.recordsPath());
-        return sample.records().isEmpty()
+        // A wrapper may have further arrays.
+        return sample.records().size() <= 1 || !sample.recordsPath().isEmpty()
                 ? JsonSample.of(in.head(RecordReader.RECORD_BYTES_MAX), context.recordsPath())
                 : sample;
+    }
+
+    @Override
+    public RowSource readStart(ReadContext other) throws IOException {
+        return new JsonRows(in.copyOfStart(), other);
     }
 
     private @Nullable Row readRow() throws IOException, BadRowException {

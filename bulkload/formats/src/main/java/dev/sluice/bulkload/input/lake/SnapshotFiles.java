@@ -5,6 +5,7 @@ import dev.sluice.common.time.Daemons;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -33,6 +34,18 @@ public final class SnapshotFiles implements Closeable {
 
     public LakeSnapshot snapshot() {
         return snapshot;
+    }
+
+    /** A file's partition values by column name. */
+    public Map<String, @Nullable Object> partitionValues(int index) {
+        Map<Integer, @Nullable Object> byId = snapshot.files().get(index).partitionValues();
+        Map<String, @Nullable Object> byName = new LinkedHashMap<>();
+        for (TableType.Field field : snapshot.schema().row().fields()) {
+            if (byId.containsKey(field.id())) {
+                byName.put(field.name(), byId.get(field.id()));
+            }
+        }
+        return byName;
     }
 
     public View view(int index, Optional<Path> temporaryDirectory) throws IOException {

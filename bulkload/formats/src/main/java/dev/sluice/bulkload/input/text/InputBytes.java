@@ -231,6 +231,11 @@ public final class InputBytes implements AutoCloseable {
         return of(part, name, encoding());
     }
 
+    /** Copies at least {@link #BUFFER_BYTES} of the text, or all of it, without consuming any. */
+    public InputBytes copyOfStart() throws IOException {
+        return withText(head(BUFFER_BYTES));
+    }
+
     private static InputBytes of(byte[] text, String name, Charset encoding) throws IOException {
         Opener<Text> opener = () -> {
             CountingStream counted = new CountingStream(new ByteArrayInputStream(text));
