@@ -52,6 +52,15 @@ final class BadHeaderTest {
     }
 
     @Test
+    void aHeaderWithAnotherDelimiterIsNoTitle() throws Exception {
+        assertThat(read(write("a.csv", "sku;price/a;1,5"), columns("1"))).containsExactly("a||1,5|0");
+        assertThat(read(write("a.csv", "\"sku\";\"price\"/a;1/b;2,5"), columns("1")))
+                .containsExactly("a||1|0", "b||2,5|0");
+        assertThat(read(write("a.csv", "Prices; May/sku,price/a,1"), columns("1")))
+                .containsExactly("a||1|0");
+    }
+
+    @Test
     void aLargeInputWithoutADecodableLineNamesTheEncoding() throws Exception {
         Path file = write("a.csv", "sku,£/".repeat(RecordReader.RECORD_BYTES_MAX / 5));
 

@@ -42,6 +42,37 @@ final class TableAmbiguityChecks {
         requireColumns(found, candidates);
     }
 
+    /** Whether the key's name identifies this row as the header. */
+    private boolean isNamed(SampleRow header) {
+        return Stream.concat(Stream.of(keyName()), options.columns().hashKeyParts().stream())
+                .filter(key -> !ColumnIndexes.isNumber(key))
+                .anyMatch(key -> header.names().stream().anyMatch(column -> ColumnName.isSimilar(column, key)));
+    }
+
+    /**
+     * Whether the supposed header is a record, and the row above it is the header with another delimiter. With commas, column numbers
+     * match {@code a;1,5}, and {@code sku;price} above it looks like a title.
+     */
+    boolean hasOtherDelimiter(SampleRow header, char delimiter) throws IOException {
+        if (options.delimiter().isPresent() || head.declaredDelimiter().isPresent() || isNamed(header)) {
+            return false;
+        }
+        for (char other : TableSample.DELIMITERS) {
+            if (other == delimiter || header.fields().stream().noneMatch(field -> field.indexOf(other) >= 0)) {
+                continue;
+            }
+            List<Integer> counts = head.rows(head.syntax(other)).stream()
+                    .filter(row -> row.line() <= header.line() && !row.isBlank())
+                    .map(row -> row.fields().size())
+                    .toList();
+            int last = counts.size() - 1;
+            if (last > 0 && counts.get(last) > 1 && counts.get(last).equals(counts.get(last - 1))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     private String keyName() {
         Columns columns = options.columns();
         return columns.hasKeyTemplate() ? columns.hashKeyParts().get(0) : columns.hashKey();
@@ -51,11 +82,8 @@ final class TableAmbiguityChecks {
             throws IOException {
         requireNoTitle(header, columnIndexes);
         requireTitles(above, header, columnIndexes);
-        boolean isNamed = Stream.concat(Stream.of(keyName()), options.columns().hashKeyParts().stream())
-                .filter(key -> !ColumnIndexes.isNumber(key))
-                .anyMatch(key -> header.names().stream().anyMatch(column -> ColumnName.isSimilar(column, key)));
         for (SampleRow row : above) {
-            if (row.isBad() && !isTitle(row, header, isNamed, delimiter)) {
+            if (row.isBad() && !isTitle(row, header, isNamed(header), delimiter)) {
                 throw new BadHeaderException(name, row);
             }
         }

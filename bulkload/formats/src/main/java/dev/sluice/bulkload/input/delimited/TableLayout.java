@@ -132,6 +132,9 @@ public record TableLayout(
                         List<String> names = row.names();
                         DirectoryColumns added = directories.without(names);
                         ColumnIndexes columnIndexes = ColumnIndexes.named(options.columns(), added.appendedTo(names));
+                        if (ambiguityChecks.hasOtherDelimiter(row, (char) form.delimiter())) {
+                            return null;
+                        }
                         ambiguityChecks.requireHeader(
                                 rows.subList(skipped, i), row, columnIndexes, (char) form.delimiter());
                         long unitsLine = UnitsRow.line(rows.subList(i + 1, rows.size()), columnIndexes);
