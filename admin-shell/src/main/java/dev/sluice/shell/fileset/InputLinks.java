@@ -1,6 +1,7 @@
 package dev.sluice.shell.fileset;
 
 import dev.sluice.bulkload.input.InputVersion;
+import dev.sluice.bulkload.input.RowReaders;
 import dev.sluice.bulkload.input.remote.StoreFileSystem;
 import dev.sluice.bulkload.store.FileFaults;
 import java.io.IOException;
@@ -37,7 +38,7 @@ final class InputLinks {
                 Path target = known.toRealPath();
                 // The name of a file gives its format. Among several files, it also relates the file to the others.
                 if (FileFaults.isDirectory(target)
-                        || (isOnlyInput && target.toString().endsWith(extensions(known)))) {
+                        || (isOnlyInput && (!RowReaders.hasFormatInName(known) || hasSameFormat(known, target)))) {
                     known = target;
                 }
             }
@@ -46,7 +47,7 @@ final class InputLinks {
         return known;
     }
 
-    private static String extensions(Path file) {
-        return String.valueOf(file.getFileName()).replaceFirst("^[^.]*", "");
+    private static boolean hasSameFormat(Path link, Path target) {
+        return RowReaders.hasFormatInName(target) && RowReaders.formatOfName(link) == RowReaders.formatOfName(target);
     }
 }

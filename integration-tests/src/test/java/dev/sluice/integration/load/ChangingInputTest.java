@@ -50,16 +50,15 @@ final class ChangingInputTest extends LoadCommandFixture {
         }
     }
 
-    /** The build opens the pipe after it has read the first part. */
+    /** The build opens the pipe after it has listed the directory, and before it reads that. */
     @ParameterizedTest
     @CsvSource({"RENAME, 5", "LINK, 0"})
-    void anExportArrivesBetweenTwoParts(ExportWriter writer, int exitCode) throws Exception {
+    void anExportArrivesDuringTheBuild(ExportWriter writer, int exitCode) throws Exception {
         Path input = ExportWriter.writeMonday(directory);
         Path pipe = directory.resolve("pipe.csv");
         assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor())
                 .isZero();
-        CompletableFuture<Run> run =
-                loadUntil("", with(REPLACE, input + "/part-0.csv", pipe.toString(), input.toString()));
+        CompletableFuture<Run> run = loadUntil("", with(REPLACE, export("mon", 1), pipe.toString(), input.toString()));
         try (Writer records = Files.newBufferedWriter(pipe)) {
             records.write("hash_key,value\nkey0,mon0\n");
             for (Callable<?> step : writer.steps(directory)) {

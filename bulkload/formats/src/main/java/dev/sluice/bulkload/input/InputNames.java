@@ -1,17 +1,12 @@
 package dev.sluice.bulkload.input;
 
 import dev.sluice.bulkload.input.remote.StoreFileSystem;
+import dev.sluice.bulkload.input.text.InputCompression;
 import dev.sluice.bulkload.store.FileFaults;
 import java.nio.file.Path;
-import java.util.HashMap;
-import java.util.HashSet;
-import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -28,7 +23,7 @@ final class InputNames {
 
     /** Temporary files, of rsync and AzCopy among others. The one group that matches is the final name. */
     private static final Pattern COPY = Pattern.compile(
-            "\\.([^._].*)\\.(?!backup)(?:\\p{Alnum}{6}|tmp|part|partial)|\\.azDownload-.{36}-(.+)|(.+)\\._COPYING_|"
+            "\\.([^._].*)\\.(?!backup|schema|sha[0-9]{3}|md5sum)(?:\\p{Alnum}{6}|tmp|part|partial)|\\.azDownload-.{36}-(.+)|(.+)\\._COPYING_|"
                     + DOWNLOAD);
 
     /** Where rsync keeps files with --delay-updates, and by convention with --partial-dir. */
@@ -37,9 +32,12 @@ final class InputNames {
     private static final Pattern METADATA = Pattern.compile(
             "_SUCCESS|_(common_|spark_)?metadata|_(started|committed)(_\\w+)?|\\..*\\.crc|\\.DS_Store|\\._.*|\\.git.*");
 
-    private static final Pattern NOTES = Pattern.compile("[._][A-Z]+|.*[._](logs?|lock|swp|done)|\\.~lock\\..*");
+    private static final Pattern NOTES = Pattern.compile(
+            "[._][A-Z]+|.*[._](logs?|out|err|lock|swp|done|md5(sum)?|sha[0-9]+|snapshots?)|_manifest.*|sluice-.*|\\.~lock\\..*");
     private static final Pattern ATTEMPT = Pattern.compile("[0-9]+|_attempt.*");
-    private static final Pattern NUMBER = Pattern.compile("[0-9]+");
+
+    /** A part of a UUID, a decimal or hexadecimal number, or the suffix that {@code split} gives. */
+    private static final Pattern NUMBER = Pattern.compile("[0-9a-f]{4,}|[a-f]*[0-9][0-9a-f]*|(?<=^x|[-_.])[a-z]{2}$");
 
     private InputNames() {}
 
@@ -91,32 +89,16 @@ final class InputNames {
                 : Optional.empty();
     }
 
-    /** What the parts of one export have in common: the extension of their format, or else their names without the numbers. */
+    /** What the parts of one export have in common: the extension of their format or compression, or else their names without the numbers. */
     static String kind(Path file) {
         String name = name(file);
-        return RowReaders.hasFormatInName(file) ? name.substring(name.lastIndexOf('.')) : withoutNumbers(name);
+        return hasDataExtension(file)
+                ? name.substring(name.lastIndexOf('.'))
+                : NUMBER.matcher(name).replaceAll("#");
     }
 
-    /**
-     * A shell's wildcard names only the parts that exist so far. Returns the directories of local inputs whose names differ only in
-     * numbers, each with a test for further such names.
-     */
-    static Map<Path, Predicate<String>> findSeries(List<Path> inputs) {
-        Set<List<?>> seen = new HashSet<>();
-        Map<Path, Set<String>> series = new HashMap<>();
-        for (Path input : inputs) {
-            Path directory = input.resolveSibling("");
-            String pattern = withoutNumbers(name(input));
-            if (!StoreFileSystem.isRemote(input) && !seen.add(List.of(directory, pattern))) {
-                series.computeIfAbsent(directory, key -> new HashSet<>()).add(pattern);
-            }
-        }
-        Map<Path, Predicate<String>> tests = new TreeMap<>();
-        series.forEach((directory, patterns) -> tests.put(directory, name -> patterns.contains(withoutNumbers(name))));
-        return tests;
-    }
-
-    private static String withoutNumbers(String name) {
-        return NUMBER.matcher(name).replaceAll("#");
+    static boolean hasDataExtension(Path file) {
+        return RowReaders.hasFormatInName(file)
+                || !InputCompression.withoutExtension(name(file)).equals(name(file));
     }
 }

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  */
 @Internal
 public final class InputVersion {
+    /** A hidden directory may be a huge backup, and each listing may take a request. */
+    private static final int HIDDEN_LISTINGS_MAX = 64;
+
     private final List<Path> inputs;
     private final Optional<Path> output;
 
@@ -37,8 +41,10 @@ public final class InputVersion {
     /** The {@link InputNames#kind} of each file with data. */
     private final Set<String> kinds = new HashSet<>();
 
-    private boolean lacksData;
-    private volatile @Nullable String changeAtOpen;
+    private final List<ShellWildcard> wildcards = new ArrayList<>();
+    private int hiddenListings;
+    private final boolean lacksData;
+    private volatile @Nullable String knownChange;
 
     /**
      * Fails only if the store does. The reader reports what is missing or unreadable.
@@ -46,6 +52,21 @@ public final class InputVersion {
      * @param output a file that the reader itself writes
      */
     public InputVersion(List<Path> inputs, Optional<Path> output) throws IOException {
+        this(inputs, output, List.of());
+        for (ShellWildcard wildcard : ShellWildcard.guess(this.inputs)) {
+            List<Path> omitted = list(wildcard.directory()).stream()
+                    .filter(entry -> wildcard.matches(entry) && !stamps.containsKey(entry.toString()))
+                    .toList();
+            if (omitted.isEmpty()) {
+                wildcards.add(wildcard);
+                addEntries(wildcard.directory(), wildcard::matches);
+            } else if (wildcard.hasMissed(omitted) && !isOutput(omitted.get(0))) {
+                knownChange = describe(omitted.get(0), "added");
+            }
+        }
+    }
+
+    private InputVersion(List<Path> inputs, Optional<Path> output, List<ShellWildcard> watched) throws IOException {
         this.inputs = inputs.stream().filter(input -> !isStream(input)).toList();
         this.output = output;
         // A store may spell a version differently in a listing, so every view looks up the inputs before it lists.
@@ -60,12 +81,15 @@ public final class InputVersion {
             if (FileFaults.isDirectory(top)) {
                 StoreFileSystem.willList(top, wanted);
             }
-            visited.clear();
-            lacksData |= !add(top, wanted);
+            add(top, entry -> wanted.test(InputNames.name(entry)));
         }
-        for (Map.Entry<Path, Predicate<String>> series :
-                InputNames.findSeries(this.inputs).entrySet()) {
-            addEntries(series.getKey(), series.getValue());
+        lacksData = this.inputs.stream().anyMatch(Files::notExists)
+                || (kinds.isEmpty()
+                        && !inputs.isEmpty()
+                        && this.inputs.equals(inputs)
+                        && inputs.stream().allMatch(Files::isReadable));
+        for (ShellWildcard wildcard : watched) {
+            addEntries(wildcard.directory(), wildcard::matches);
         }
     }
 
@@ -80,7 +104,7 @@ public final class InputVersion {
                                         && !FileFaults.isDirectory(input))));
     }
 
-    /** Whether an input is missing, or has no byte to read. */
+    /** Whether an input is missing, or none has a byte to read. */
     public boolean lacksData() {
         return lacksData;
     }
@@ -100,7 +124,7 @@ public final class InputVersion {
             Path target = stamp.isDirectory()
                     ? null
                     : InputNames.findTargetOfCopy(stamp.path()).orElse(null);
-            if (target != null && (RowReaders.hasFormatInName(target) || kinds.contains(InputNames.kind(target)))) {
+            if (target != null && (InputNames.hasDataExtension(target) || kinds.contains(InputNames.kind(target)))) {
                 FileStamp copied = stamps.get(target.toString());
                 if (copied == null || copied.changedAtMs() < stamp.changedAtMs()) {
                     return Optional.of(CommittedFiles.describeUnfinished(stamp.path()));
@@ -112,16 +136,16 @@ public final class InputVersion {
 
     /** Lists the input again, and describes the first difference. */
     public Optional<String> findChange() throws IOException {
-        return changeAtOpen != null
-                ? Optional.of(changeAtOpen)
-                : compare(new InputVersion(StoreFileSystem.inNewViews(inputs), output));
+        return knownChange != null
+                ? Optional.of(knownChange)
+                : compare(new InputVersion(StoreFileSystem.inNewViews(inputs), output, wildcards));
     }
 
     /** Notices a file of another version, even if the directory is swapped back later. Thread-safe. */
     void onOpen(Path file) throws IOException {
         FileStamp before = stamps.get(file.toString());
         if (before != null && FileStamp.of(file).filter(before::hasContentOf).isEmpty() && !isMarker(before)) {
-            changeAtOpen = describe(file, "modified");
+            knownChange = describe(file, "modified");
         }
     }
 
@@ -161,17 +185,19 @@ public final class InputVersion {
                 && Files.isSameFile(file, output.get());
     }
 
-    /** Returns whether the file or the tree has data. */
-    private boolean add(Path path, Predicate<String> wanted) throws IOException {
+    private void add(Path path, Predicate<Path> wanted) throws IOException {
         FileStamp stamp = FileStamp.of(path).orElse(null);
         if (stamp == null) {
-            return false;
+            return;
         }
         stamps.put(path.toString(), stamp);
         if (stamp.size() > 0) {
             kinds.add(InputNames.kind(path));
         }
-        return stamp.isDirectory() ? isNew(path) && addEntries(path, wanted) : stamp.size() > 0;
+        // Stores have no links, and two wildcards may share a directory there.
+        if (stamp.isDirectory() && (StoreFileSystem.isRemote(path) || isNew(path))) {
+            addEntries(path, wanted);
+        }
     }
 
     /** Links may lead to a directory twice, or to one above the input. */
@@ -187,34 +213,31 @@ public final class InputVersion {
         }
     }
 
-    private boolean addEntries(Path directory, Predicate<String> wanted) throws IOException {
-        boolean hasData = false;
+    private void addEntries(Path directory, Predicate<Path> wanted) throws IOException {
         for (Path entry : list(directory)) {
-            if (!wanted.test(InputNames.name(entry))
-                    && !wanted.test(
-                            InputNames.name(InputNames.findTargetOfCopy(entry).orElse(entry)))) {
+            if (!wanted.test(entry)
+                    && InputNames.findTargetOfCopy(entry).filter(wanted).isEmpty()) {
                 continue;
             }
             if (InputNames.isHidden(entry)) {
-                addHidden(entry, true);
+                addHidden(entry);
             } else {
-                hasData |= add(entry, name -> true);
+                add(entry, any -> true);
             }
         }
-        return hasData;
     }
 
-    /** Writers work in hidden files. A hidden directory may be a huge snapshot, so only its own files count. */
-    private void addHidden(Path entry, boolean isListed) throws IOException {
+    /** Hidden files are not read, but writers work in them. */
+    private void addHidden(Path entry) throws IOException {
         boolean isSign = InputNames.isSignOfJob(entry);
         FileStamp stamp = !isSign && InputNames.isBookkeeping(entry)
                 ? null
                 : FileStamp.of(entry).orElse(null);
         if (stamp != null && (isSign || !stamp.isDirectory())) {
             stamps.put(entry.toString(), stamp);
-        } else if (stamp != null && isListed) {
+        } else if (stamp != null && hiddenListings++ < HIDDEN_LISTINGS_MAX) {
             for (Path child : list(entry)) {
-                addHidden(child, false);
+                addHidden(child);
             }
         }
     }

@@ -15,6 +15,7 @@ import dev.sluice.testing.Effort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermission;
 import java.util.Deque;
 import java.util.HashMap;
@@ -24,6 +25,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -52,7 +54,9 @@ final class InputVersionTest {
         ".part-5.csv.Xy12Ab, '', true",
         "part-5.csv.part, '', true",
         ".tmp8f3k, x, true",
-        ".staging/next, x, true",
+        ".staging/job/next, x, true",
+        "_load.out, x, false",
+        "_manifest.json, x, false",
         "_temporary/0/task, '', true",
         "_started_17, '', true",
         "DONE, '', false",
@@ -89,6 +93,8 @@ final class InputVersionTest {
         "part-5.csv.6eF5b5dA, true",
         "part-5.csv.0a1b2c3d.partial, true",
         ".DS_Store, false",
+        ".part-1.csv.sha256, false",
+        ".q_9e7d.gz.Xy12Ab, true",
         ".part-5.csv.crc, false",
         ".part-1.csv.backup, false",
         ".env.sample, false",
@@ -106,17 +112,35 @@ final class InputVersionTest {
         assertThat(versionOf(input).findUnfinishedCopy()).isEmpty();
     }
 
-    @Test
-    void theMatchesOfAShellsWildcardStandForTheirSeries() throws IOException {
-        Path[] parts = {input.resolve("part-0.csv"), input.resolve("part-1.csv")};
-        InputVersion series = versionOf(parts);
-        InputVersion single = versionOf(parts[0]);
-        Inputs.write(input, "orders.csv", "x");
-        assertThat(series.findChange()).isEmpty();
-        Inputs.write(input, ".part-5.csv.Xy12Ab", "x");
-        assertThat(series.findChange()).isPresent();
+    @ParameterizedTest
+    @CsvSource({"part-0.csv part-1.csv, part-2.csv", "part-0.csv, part-1.csv", "de.csv fr.csv, uk.csv", "xaa xab, xac"})
+    void theMatchesOfAShellsWildcardStandForTheWildcard(String named, String next) throws IOException {
+        Path[] parts = Stream.of(named.split(" ")).map(directory::resolve).toArray(Path[]::new);
+        for (Path part : parts) {
+            Files.writeString(part, "x");
+        }
+        InputVersion version = versionOf(parts);
+        Inputs.write(directory, "orders.json", "x");
+        assertThat(version.findChange()).isEmpty();
+
+        Path copy = Inputs.write(directory, "." + next + ".Xy12Ab", "x");
+        assertThat(version.findChange()).isPresent();
         assertThat(versionOf(parts).findUnfinishedCopy()).isPresent();
-        assertThat(single.findChange()).isEmpty();
+
+        Files.move(copy, directory.resolve(next));
+        assertThat(versionOf(parts).findChange()).as("newer than this process").isPresent();
+
+        Files.setLastModifiedTime(directory, FileTime.fromMillis(0));
+        InputVersion chosen = versionOf(parts);
+        Inputs.write(directory, next, "longer");
+        assertThat(chosen.findChange()).as("left out on purpose").isEmpty();
+    }
+
+    @Test
+    void oneEmptyPartIsNoLateExport() throws IOException {
+        Path empty = Inputs.write(directory, "empty.csv", "");
+        assertThat(versionOf(empty).lacksData()).isTrue();
+        assertThat(versionOf(input, empty).lacksData()).isFalse();
     }
 
     @Test
