@@ -2,6 +2,7 @@ package dev.sluice.replica.driver;
 
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.rpc.Responder;
+import dev.sluice.replica.learn.CheckpointInstaller;
 import dev.sluice.replica.replication.Effect;
 import dev.sluice.replica.replication.Prepare;
 import dev.sluice.replica.replication.PrepareAnswer;
@@ -17,17 +18,19 @@ final class PendingPrepares {
     private final ReplicaStorage storage;
     private final long incarnation;
     private final RoleHost replica;
+    private final CheckpointInstaller installer;
     private final Map<Long, Responder<PrepareReply>> unanswered = new HashMap<>();
     private long lastToken;
 
-    PendingPrepares(ReplicaStorage storage, long incarnation, RoleHost replica) {
+    PendingPrepares(ReplicaStorage storage, long incarnation, RoleHost replica, CheckpointInstaller installer) {
+        this.installer = installer;
         this.storage = storage;
         this.incarnation = incarnation;
         this.replica = replica;
     }
 
     void onPrepare(Prepare prepare, Responder<PrepareReply> responder) {
-        if (replica.isClosed()) {
+        if (replica.isClosed() || installer.isInProgress()) {
             responder.fail(ErrorCode.ERR_INVALID_STATE);
             return;
         }

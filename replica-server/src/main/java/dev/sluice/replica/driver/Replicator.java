@@ -74,7 +74,8 @@ final class Replicator implements Effect.Handler {
         this.lineage = new Lineage(replica.recentMutations(), storage.log(), lineageBrokenAt);
         this.writes = new ClientWrites(loop, replica, services.agreedClock()::writeTimeMs, keys);
         this.entityWrites = new EntityWrites(loop, storage.slot(), writes);
-        this.prepares = new PendingPrepares(storage, services.incarnation(), replica);
+        CheckpointInstaller installer = new CheckpointInstaller(storage, replica, this::onInstalled);
+        this.prepares = new PendingPrepares(storage, services.incarnation(), replica, installer);
         this.learnResponder =
                 new LearnResponder(services.learning(), storage, replica.recentMutations(), lineage, replica);
         this.learnRequester = new LearnRequester(
@@ -84,7 +85,7 @@ final class Replicator implements Effect.Handler {
                 replica,
                 () -> replica.view().configuration().memberCount(),
                 applicableLoadId,
-                new CheckpointInstaller(storage, replica, this::onInstalled),
+                installer,
                 lineage,
                 this::onDiverged);
     }

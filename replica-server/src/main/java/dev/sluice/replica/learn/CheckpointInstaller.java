@@ -23,6 +23,11 @@ public final class CheckpointInstaller {
         this.onInstalled = onInstalled;
     }
 
+    /** The installation ends by erasing the log, so until then the replica must not make a primary rely on that log. */
+    public boolean isInProgress() {
+        return inProgress;
+    }
+
     /** Installs the downloaded checkpoint, if that learn request is still current. */
     void install(long learnId) {
         if (replica.isClosed() || inProgress || !replica.role().awaitsLearnReply(learnId)) {

@@ -36,7 +36,7 @@ final class CheckpointOffers {
 
     private final Map<HostPort, Prepared> prepared = new HashMap<>();
 
-    /** @param decreeMin an older checkpoint would discard mutations that the learner has committed */
+    /** @param decreeMin an older checkpoint would discard mutations that the learner must keep */
     record Waiter(Verification verification, long decreeMin, Responder<LearnReply> responder) {}
 
     private record Prepared(Contents contents, Verification verification) {}

@@ -144,7 +144,9 @@ public final class LearnRequester {
     }
 
     private void send(Attempt current) {
-        String refusal = storage.services().disks().refusal(fetching);
+        String refusal = installer.isInProgress()
+                ? "a RocksDB checkpoint is being installed"
+                : storage.services().disks().refusal(fetching);
         if (refusal != null) {
             // Do not send the request, or the primary would create a checkpoint that cannot be downloaded.
             storage.loop()

@@ -258,7 +258,7 @@ public final class LearnResponder {
         }
 
         long applied = storage.slot().engine().status().appliedDecree();
-        long known = Math.min(catchUp.lastCommitted(), recentMutations.committed());
+        long known = replica.role().oldestCheckpointFor(catchUp);
         if (applied < known) {
             // The engine lags, e.g. on a full disk. The checkpoint would discard data that only the learner may have
             // applied.

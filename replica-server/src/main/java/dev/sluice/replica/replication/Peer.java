@@ -36,6 +36,7 @@ final class Peer {
     private long lastSentMs;
     private boolean readingLog;
     private boolean counted;
+    private boolean caughtUp;
     private boolean answered;
     private boolean unreachable;
     private boolean isLastLost;
@@ -60,14 +61,19 @@ final class Peer {
     }
 
     /**
-     * Creates the peer for a learner. If the earlier peer counted for commits, this one does too and keeps its acknowledged decree.
+     * Creates the peer for a learner. If the earlier peer counted for commits, this one does too.
      * Mutations in the learn response count only once acknowledged: the report that the learner caught up may overtake that response.
      */
     static Peer learner(CatchUpRequest catchUp, long next, @Nullable Peer earlier) {
-        boolean countsOn = earlier != null && earlier.counted;
         long has = catchUp.needsCheckpoint() ? 0 : Math.min(catchUp.lastCommitted(), next - 1);
-        long acked = earlier != null && earlier.counted ? Math.max(earlier.acked, has) : has;
-        return new Peer(catchUp.learner(), catchUp.learnId(), catchUp.signature(), next, acked, countsOn);
+        Peer peer = new Peer(catchUp.learner(), catchUp.learnId(), catchUp.signature(), next, has, false);
+        if (earlier != null && earlier.counted) {
+            peer.counted = true;
+            // A learner that asks again and again, but receives no prepare, must not block commits forever.
+            peer.waitingSinceMs = earlier.waitingSinceMs;
+            peer.unreachable = earlier.unreachable;
+        }
+        return peer;
     }
 
     /** Returns this learner as a member, keeping its acknowledged decree. */
@@ -87,8 +93,9 @@ final class Peer {
         return signature;
     }
 
-    /** Suspends prepares while the learner's new learn request is being served. */
-    void onNewLearnRequest() {
+    /** Suspends prepares while the request is served. A checkpoint may replace the learner's log, so it must acknowledge its tail again. */
+    void onNewLearnRequest(long lastCommitted) {
+        acked = Math.min(acked, lastCommitted);
         isRelearning = true;
         inFlight.clear();
     }
@@ -111,7 +118,7 @@ final class Peer {
     }
 
     boolean isCaughtUp() {
-        return counted && !isRelearning && !isUnreachable();
+        return caughtUp && !isRelearning && !isUnreachable();
     }
 
     boolean isUnreachable() {
@@ -120,10 +127,11 @@ final class Peer {
 
     /** Starts counting a learner that has all committed mutations, so that it can be promoted safely. True if that changed. */
     boolean countIfCaughtUp(long committed) {
-        if (counted || acked < committed) {
+        if (isMember() || caughtUp || acked < committed) {
             return false;
         }
         counted = true;
+        caughtUp = true;
         return true;
     }
 

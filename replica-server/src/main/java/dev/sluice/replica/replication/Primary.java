@@ -252,21 +252,19 @@ final class Primary implements Role, Peer.Sender {
         }
         // A new learn request supersedes the previous one, but a learner that counts for commits keeps counting.
         Peer earlier = peers.find(catchUp.learner());
+        List<Effect> effects = new ArrayList<>();
         if (earlier != null && earlier.isCounted()) {
-            earlier.onNewLearnRequest();
+            earlier.onNewLearnRequest(Math.min(catchUp.lastCommitted(), committed));
+            effects.add(new Effect.Report());
         } else {
             peers.remove(catchUp.learner());
         }
-        List<Effect> effects = new ArrayList<>();
         if (catchUp.needsCheckpoint() || catchUp.lastCommitted() > committed) {
             effects.add(new Effect.SendCatchUp(token, catchUp, Effect.CatchUpMethod.CHECKPOINT));
         } else if (catchUp.lastCommitted() + 1 >= local.recentMutations().firstInMemory()
                 && !local.recentMutations().publishesOtherLoadAfter(catchUp.lastCommitted(), catchUp.stagedLoadId())) {
             peers.put(catchUp.learner(), Peer.learner(catchUp, catchUp.lastCommitted() + 1, earlier));
             effects.add(new Effect.SendCatchUp(token, catchUp, Effect.CatchUpMethod.PREPARES));
-            if (earlier != null && earlier.isCounted()) {
-                effects.add(new Effect.Report());
-            }
         } else {
             effects.add(new Effect.SendCatchUp(token, catchUp, Effect.CatchUpMethod.LOG));
         }
@@ -279,14 +277,16 @@ final class Primary implements Role, Peer.Sender {
         if (!all || !configuration.isLearner(catchUp.learner(), catchUp.signature())) {
             return Step.stay(this);
         }
-        Peer earlier =
-                peers.put(catchUp.learner(), Peer.learner(catchUp, lastDecree + 1, peers.find(catchUp.learner())));
-        List<Effect> effects = new ArrayList<>(advance(nowMs));
-        if (earlier != null && earlier.isCounted()) {
-            // The learner is caught up immediately, and the last report may have said otherwise.
-            effects.add(new Effect.Report());
-        }
-        return new Step(this, effects, "");
+        peers.put(catchUp.learner(), Peer.learner(catchUp, lastDecree + 1, peers.find(catchUp.learner())));
+        return new Step(this, advance(nowMs), "");
+    }
+
+    /** A learner that counts for commits may be a member already, so it must keep every committed mutation. */
+    @Override
+    public long oldestCheckpointFor(CatchUpRequest catchUp) {
+        Peer peer = peers.find(catchUp.learner());
+        long committed = local.recentMutations().committed();
+        return peer != null && peer.isCounted() ? committed : Math.min(catchUp.lastCommitted(), committed);
     }
 
     @Override

@@ -9,7 +9,7 @@ import java.util.List;
 /**
  * The replication state machine of a replica in one role. Each event is a method; those without a default must be handled by every role.
  *
- * <p>A mutation is committed when every member has it in its log. Only the primary proposes, and it is fenced by its ballot.
+ * <p>Only the primary proposes. {@code docs/replication.md} says when it may commit, and why each rule is needed.
  */
 public sealed interface Role permits Primary, Secondary, Learner, Inactive, Failed {
     RoleName name();
@@ -59,6 +59,11 @@ public sealed interface Role permits Primary, Secondary, Learner, Inactive, Fail
     /** Called after a learner was sent the log up to {@code lastDecree}; {@code all} if that included every committed mutation. */
     default Step onLogSentToLearner(CatchUpRequest catchUp, long lastDecree, boolean all, long nowMs) {
         return Step.stay(this);
+    }
+
+    /** The decree that a RocksDB checkpoint must have to replace this learner's data. */
+    default long oldestCheckpointFor(CatchUpRequest catchUp) {
+        return catchUp.lastCommitted();
     }
 
     /** True for a learner that is waiting for the response to this learn request. */
