@@ -29,7 +29,7 @@ public final class Linearizability {
     }
 
     /** A search state: the linearized operations and the resulting value. */
-    private record Visited(BitSet done, @Nullable String value) {}
+    private record Visited(BitSet done, @Nullable String value, boolean followsUnanswered) {}
 
     private Linearizability(List<Operation> history, long stepsMax) {
         this.operations = history.stream()
@@ -46,7 +46,7 @@ public final class Linearizability {
     private Verdict run() {
         // Each level of the search has one more operation done than the one above it.
         List<Level> path = new ArrayList<>();
-        path.add(new Level(new BitSet(operations.size()), null));
+        path.add(new Level(new BitSet(operations.size()), null, false));
         long steps = 0;
         while (!path.isEmpty()) {
             if (++steps > stepsMax) {
@@ -131,6 +131,10 @@ public final class Linearizability {
     /** Returns the state after linearizing operation {@code i}, or null if that is impossible or already visited. */
     private @Nullable Level after(Level level, int i) {
         Operation operation = operations.get(i);
+        if (level.followsUnanswered && operation.kind() instanceof Operation.Put) {
+            // Nobody would have seen the unanswered operation, so it need not have taken effect.
+            return null;
+        }
         try {
             String value = operation.kind().after(level.value, operation.isAnswered());
             if (!operation.isAnswered() && Objects.equals(value, level.value)) {
@@ -139,7 +143,9 @@ public final class Linearizability {
             }
             BitSet done = (BitSet) level.done.clone();
             done.set(i);
-            return visited.add(new Visited(done, value)) ? new Level(done, value) : null;
+            return visited.add(new Visited(done, value, !operation.isAnswered()))
+                    ? new Level(done, value, !operation.isAnswered())
+                    : null;
         } catch (Impossible e) {
             return null;
         }
@@ -148,10 +154,12 @@ public final class Linearizability {
     private static final class Level {
         private final BitSet done;
         private final @Nullable String value;
+        private final boolean followsUnanswered;
         /** The search cursor, which runs over the answered operations and then over the unanswered ones. */
         private int tried;
 
-        private Level(BitSet done, @Nullable String value) {
+        private Level(BitSet done, @Nullable String value, boolean followsUnanswered) {
+            this.followsUnanswered = followsUnanswered;
             this.done = done;
             this.value = value;
         }

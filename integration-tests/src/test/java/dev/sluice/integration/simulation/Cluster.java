@@ -277,13 +277,21 @@ final class Cluster implements StateListener {
 
     /** Restarts a new cluster with three replica servers, and the default leases and timeouts. */
     void useThreeMachines() {
-        nodes.remove(NODES - 1).kill();
         metaOptions.keySet().removeIf(option -> option.startsWith("meta_server.node_"));
-        metas.forEach(SimulatedMeta::kill);
-        metas.forEach(SimulatedMeta::start);
+        reshape(REPLICAS, Map.of());
         replicaOptions.remove("replication.prepare_timeout_ms_for_secondaries");
         nodes.forEach(SimulatedNode::kill);
         nodes.forEach(SimulatedNode::start);
+    }
+
+    /** Restarts the meta servers of a new cluster with further options, and keeps that many replica servers. */
+    void reshape(int servers, Map<String, String> options) {
+        while (nodes.size() > servers) {
+            nodes.remove(nodes.size() - 1).kill();
+        }
+        metaOptions.putAll(options);
+        metas.forEach(SimulatedMeta::kill);
+        metas.forEach(SimulatedMeta::start);
     }
 
     void restartNodesWith(String option, String value) {

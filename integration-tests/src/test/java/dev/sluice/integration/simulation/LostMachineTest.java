@@ -3,10 +3,14 @@ package dev.sluice.integration.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.common.Gpid;
+import dev.sluice.common.data.StoredValue;
+import dev.sluice.common.rpc.testing.SimulatedNetwork;
+import dev.sluice.replica.mutation.Change.RowChange;
 import dev.sluice.testing.Effort;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -104,6 +108,56 @@ final class LostMachineTest {
         assertThat(three.scenario.followAdvice()).isPositive();
         three.within(2_000, "writes", three::acceptsWrites);
         three.requireProgress();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aFormerMemberTakesOverOnlyWithTheWritesThatALonePrimaryHasShown(boolean hasTheWrite) {
+        ThreeMachines three = new ThreeMachines(6);
+        SimulatedNode first = three.cluster.node(three.operator.primary());
+        SimulatedNode second = three.others(first).get(0);
+        SimulatedNode third = three.others(first).get(1);
+        // The first primary gets no acknowledgment, so the write stays uncommitted.
+        three.cluster.network().block(third.address(), first.address());
+        if (!hasTheWrite) {
+            three.cluster.network().block(first.address(), third.address());
+        }
+        three.cluster.network().block(second.address(), third.address());
+        byte[] key = Workload.key(0);
+        three.findServing(FIRST)
+                .orElseThrow()
+                .write(List.of(new RowChange(key, StoredValue.of(StoredValue.NEVER, 0, key))), (decree, error) -> {});
+        three.scenario.run(50);
+        SimulatedProcess paused = Objects.requireNonNull(third.machine().process());
+        paused.pause();
+        three.scenario.run(1_000);
+        first.kill();
+        three.within(FAILOVER_MS_MAX, "reads", () -> three.findServing(FIRST).isPresent());
+        assertThat(three.findServing(FIRST).orElseThrow().rows().get(key)).isNotNull();
+
+        second.kill();
+        paused.resume();
+        three.scenario.run(FAILOVER_MS_MAX);
+        assertThat(three.findServing(FIRST).map(primary -> primary.rows().get(key) != null))
+                .isEqualTo(hasTheWrite ? Optional.of(true) : Optional.empty());
+    }
+
+    @Test
+    void aSickPrimaryThatMissesItsSuspensionServesNoStaleRow() {
+        ThreeMachines three = new ThreeMachines(1);
+        SimulatedNode sick = isolatePrimary(three);
+        three.cluster.network().setConditions(new SimulatedNetwork.Weather(15, 20, 0, 0));
+        three.scenario.await(
+                "the suspension", () -> three.operator.firstPartition().waitsForElection());
+        three.cluster.metaAddresses().forEach(meta -> three.cluster.network().block(meta, sick.address()));
+        assertThat(PrimaryIsolation.servingPrimary(sick, FIRST)).isNotNull();
+
+        three.scenario.await(
+                "a successor",
+                () -> three.others(sick).stream()
+                        .anyMatch(node -> PrimaryIsolation.servingPrimary(node, FIRST) != null));
+
+        assertThat(PrimaryIsolation.servingPrimary(sick, FIRST)).isNull();
     }
 
     @Test

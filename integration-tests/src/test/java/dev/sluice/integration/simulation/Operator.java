@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.load.app.AppLoad;
+import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.data.StoredValue;
@@ -316,14 +317,18 @@ final class Operator {
 
     /** Proposes changes to the first partition. */
     String propose(Map<ConfigType, HostPort> actions) {
-        ProposeBalancerRequest request =
-                new ProposeBalancerRequest().setGpid(Wire.gpid(firstPartition().gpid()));
+        return scenario.ask(
+                AdminRpcs.PROPOSE_BALANCER, proposal(firstPartition().gpid(), actions), reply -> reply.getErr());
+    }
+
+    static ProposeBalancerRequest proposal(Gpid gpid, Map<ConfigType, HostPort> actions) {
+        ProposeBalancerRequest request = new ProposeBalancerRequest().setGpid(Wire.gpid(gpid));
         new TreeMap<>(actions)
                 .forEach((type, node) -> request.addToActionList(new ProposalAction()
                         .setType(type)
                         .setTarget(Wire.address(node))
                         .setNode(Wire.address(node))));
-        return scenario.ask(AdminRpcs.PROPOSE_BALANCER, request, reply -> reply.getErr());
+        return request;
     }
 
     HostPort primary() {

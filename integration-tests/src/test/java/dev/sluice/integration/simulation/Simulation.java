@@ -18,6 +18,10 @@ final class Simulation {
     private static final Map<String, String> BEHIND_ENVS = Map.of("rocksdb.allow_ingest_behind", "true");
     private static final long READY_MS_MAX = 10_000;
     private static final long HEAL_MS_MAX = 90_000;
+
+    /** A server with a bad link stays out for 30 s, and twice as long after each relapse. */
+    private static final long EVICTED_MS_MAX = 180_000;
+
     private static final long CALM_MS = 300;
     private static final int REST_MS_MAX = 230;
     /** A shorter pause for runs in which only client histories can detect a bug. */
@@ -43,13 +47,14 @@ final class Simulation {
     private final PlacementWorkload placement;
     private final TuningWorkload tuning;
     private final boolean drains;
+    private final boolean logFsync;
 
     Simulation(long seed) {
         this(seed, BugInjection.NONE);
     }
 
     Simulation(long seed, BugInjection sabotage) {
-        boolean logFsync = ForkableRandom.of(seed).fork("options").oneIn(3);
+        logFsync = ForkableRandom.of(seed).fork("options").oneIn(3);
         // The seeds that reveal an injected bug were chosen without racks and drains.
         boolean isIntact = sabotage.equals(BugInjection.NONE);
         drains = isIntact && ForkableRandom.of(seed).fork("has drains").oneIn(4);
@@ -108,6 +113,30 @@ final class Simulation {
         cluster.world().runUntil(cluster.world().nowMs() + faultyMs);
         faults.heal();
         cluster.world().runUntil(cluster.world().nowMs() + CALM_MS);
+        return end(HEAL_MS_MAX);
+    }
+
+    /** Runs a {@link PartitionAttack} on an app of one partition. Clients then read what has survived. */
+    Map<String, Long> attackOnePartition(long faultyMs) {
+        ForkableRandom shape = cluster.random().fork("shape");
+        cluster.reshape(
+                shape.oneIn(3) ? Cluster.NODES : Cluster.REPLICAS,
+                Map.of("replication.mutation_2pc_min_replica_count", shape.oneIn(4) ? "3" : "2"));
+        administrator.createApp(APP, 1, envs());
+        awaitHealthy(READY_MS_MAX);
+        World world = cluster.world();
+        workload.start(REST_MS_MAX);
+        if (modes != LoadWorkload.Modes.MERGE || shape.oneIn(4)) {
+            loads.start();
+        }
+        world.runUntil(world.nowMs() + 3 * CALM_MS);
+        new PartitionAttack(cluster, administrator, workload, logFsync).run(faultyMs);
+        workload.stop();
+        loads.stop();
+        awaitQuiet();
+        awaitHealthy(EVICTED_MS_MAX);
+        workload.startReading();
+        world.runUntil(world.nowMs() + CALM_MS);
         return end(HEAL_MS_MAX);
     }
 

@@ -78,8 +78,10 @@ final class Workload {
     private int appId;
     private int partitions;
     private boolean stopped;
+    private boolean onlyReads;
     private int restMsMax;
     private long values;
+    private int lastPut;
     private int underWay;
 
     Workload(Cluster cluster, String app) {
@@ -100,6 +102,7 @@ final class Workload {
         private final Map<Integer, Optional<String>> lastRead = new HashMap<>();
         private int nextMeta;
         private boolean asking;
+        private boolean isVisitor;
 
         private Client(String name, int nextMeta) {
             this.name = name;
@@ -124,6 +127,13 @@ final class Workload {
         }
     }
 
+    /** Restarts the clients without writes, which could hide a lost write. */
+    void startReading() {
+        onlyReads = true;
+        stopped = false;
+        start(10);
+    }
+
     void stop() {
         stopped = true;
     }
@@ -133,8 +143,20 @@ final class Workload {
         return stopped && underWay == 0;
     }
 
+    /** Sends a read and a write to a server that claims to serve. The other clients may all be waiting for a timeout. */
+    void visit(HostPort server) {
+        Client visitor = new Client("visitor", 0);
+        visitor.isVisitor = true;
+        if (partitions > 0) {
+            process.run(() -> {
+                get(visitor, lastPut, server);
+                put(visitor, chance.nextInt(TEXTS), server, "v" + ++values);
+            });
+        }
+    }
+
     private void next(Client client) {
-        if (!stopped) {
+        if (!stopped && !client.isVisitor) {
             cluster.world()
                     .time()
                     .schedule(restMsMax / 10 + chance.nextInt(restMsMax), () -> process.run(() -> operate(client)));
@@ -156,7 +178,7 @@ final class Workload {
             return;
         }
         int choice = chance.nextInt(100);
-        if (choice < 45) {
+        if (choice < 45 || onlyReads) {
             get(client, number, primary);
         } else if (writesEntities && choice % 2 == 0) {
             writeEntity(client, key, primary, choice >= 88);
@@ -165,7 +187,7 @@ final class Workload {
         } else if (isCounter(key)) {
             incr(client, key, primary);
         } else if (choice < 75) {
-            put(client, key, primary, "v" + ++values);
+            put(client, number, primary, "v" + ++values);
         } else {
             checkAndSet(client, number, primary, "v" + ++values);
         }
@@ -239,11 +261,13 @@ final class Workload {
         });
     }
 
-    private void put(Client client, byte[] key, HostPort primary, String value) {
+    private void put(Client client, int number, HostPort primary, String value) {
+        byte[] key = key(number);
         long begunAt = cluster.world().events();
         UpdateRequest request = new UpdateRequest().setKey(Blob.of(key)).setValue(Blob.of(value.getBytes(UTF_8)));
         call(client, key, primary, DataRpcs.PUT, request, (reply, failure) -> {
             boolean done = reply != null && reply.getError() == 0;
+            lastPut = done ? number : lastPut;
             if (done && reply != null && cluster.checksInternals()) {
                 cluster.ledger().requireAcknowledged(gpid(key), reply.getDecree(), key, value.getBytes(UTF_8));
             }
@@ -276,7 +300,9 @@ final class Workload {
                 byte[] text = Long.toString(result).getBytes(UTF_8);
                 cluster.ledger().requireAcknowledged(gpid(key), reply.getDecree(), key, text);
             }
-            remember(client, key, new Incr(1, result), begunAt, done);
+            if (!isRefusal(failure)) {
+                remember(client, key, new Incr(1, result), begunAt, done);
+            }
         });
     }
 
@@ -353,7 +379,9 @@ final class Workload {
                 cluster.ledger().requireAcknowledged(gpid(key), reply.getDecree(), key, value.getBytes(UTF_8));
             }
             cluster.world().count(isSet ? "checks passed" : done ? "checks failed" : "checks in doubt");
-            remember(client, key, new CheckAndSet(expected, value, isSet), begunAt, done);
+            if (!isRefusal(failure)) {
+                remember(client, key, new CheckAndSet(expected, value, isSet), begunAt, done);
+            }
         });
     }
 

@@ -218,14 +218,18 @@ public final class SimulatedNetwork {
         firewalled.clear();
         defects.keySet().forEach(link -> breakConnection(link.from(), link.to()));
         defects.clear();
-        for (Link link : ended) {
-            Route route = route(link.from(), link.to());
-            List<Runnable> late = List.copyOf(route.held);
-            route.held.clear();
-            for (Runnable arrival : late) {
-                route.lastArrivalMs = Math.max(route.lastArrivalMs, time.nowMs() + delayMs());
-                time.schedule(route.lastArrivalMs - time.nowMs(), arrival);
-            }
+        ended.forEach(link -> unblock(link.from(), link.to()));
+    }
+
+    /** Ends one {@link #block}, and delivers the messages that were held back. */
+    public void unblock(HostPort from, HostPort to) {
+        blocked.remove(new Link(from, to));
+        Route route = route(from, to);
+        List<Runnable> late = List.copyOf(route.held);
+        route.held.clear();
+        for (Runnable arrival : late) {
+            route.lastArrivalMs = Math.max(route.lastArrivalMs, time.nowMs() + delayMs());
+            time.schedule(route.lastArrivalMs - time.nowMs(), arrival);
         }
     }
 
