@@ -19,6 +19,7 @@ import java.util.TreeSet;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Checks that the manual's class names, guarantees, task codes and links match the code. */
@@ -30,6 +31,9 @@ final class ManualTest {
             "config", "docs", "LICENSE", "NOTICE", "README.md", "CONTRIBUTING.md", "CHANGELOG.md", "SECURITY.md");
 
     private static final Pattern PROMISE = Pattern.compile("\\b(?:B|S\\d)\\.\\d+");
+    private static final Pattern MEMBER_START = Pattern.compile("(?<=[{\\n]\\n)(?= {4}\\S)");
+    private static final Pattern NOT_IN_CI = Pattern.compile("Tag\\(\"soak\"\\)|@Disable[d]");
+    private static final Pattern TEST = Pattern.compile("@(\\w*Test\\w*|Property)\\b");
     private static final Pattern CLASS = Pattern.compile("`([A-Z][A-Z0-9]*[a-z]\\w*)`");
     private static final Pattern LINK = Pattern.compile("]\\(([^)]+)\\)");
     private static final Pattern NAMED_PAGE = Pattern.compile("(?:'([^'\\n]+)' in )?docs/([a-z/-]+\\.md)");
@@ -37,11 +41,14 @@ final class ManualTest {
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)$");
 
     @Test
-    void documentedGuaranteesMatchThoseNamedInTests() throws IOException {
+    void everyGuaranteeIsDocumentedAndHasATestThatCiRuns() throws IOException {
+        Set<String> inCi = new TreeSet<>();
         Set<String> named = new TreeSet<>();
         for (Path source : sources()) {
             if (source.toString().endsWith("Test.java")) {
-                named.addAll(all(PROMISE, Files.readString(source)));
+                String text = Files.readString(source);
+                named.addAll(all(PROMISE, text));
+                inCi.addAll(all(PROMISE, partInCi(text)));
             }
         }
 
@@ -50,11 +57,35 @@ final class ManualTest {
                         Pattern.compile("(?m)(?<=^- \\*\\*)(?:B|S\\d)\\.\\d+(?=\\*\\* )"),
                         page("reference/guarantees.md")))
                 .containsExactlyInAnyOrderElementsOf(named);
+        assertThat(inCi).as("guarantees that a test without the tag soak cites").containsAll(named);
+    }
+
+    @Test
+    void theProtocolNamesOnlyTestsThatCiRuns() throws IOException {
+        Set<String> named = all(CLASS, page("replication.md"));
+        for (Path source : sources()) {
+            String name = source.getFileName().toString().replace(".java", "");
+            if (name.endsWith("Test") && named.contains(name)) {
+                assertThat(partInCi(Files.readString(source))).as(name).isNotEmpty();
+            }
+        }
+    }
+
+    /** Returns a test class without the methods that CI omits; nothing if CI runs none of its tests. */
+    private static String partInCi(String source) {
+        String[] parts = MEMBER_START.split(source, -1);
+        String kept =
+                Stream.of(parts).filter(part -> !NOT_IN_CI.matcher(part).find()).collect(Collectors.joining());
+        return NOT_IN_CI.matcher(parts[0]).find()
+                        || (NOT_IN_CI.matcher(source).find()
+                                && !TEST.matcher(kept).find())
+                ? ""
+                : kept;
     }
 
     @Test
     void theClassesOfTheArchitectureExist() throws IOException {
-        Set<String> named = all(CLASS, page("architecture.md") + page("../CONTRIBUTING.md"));
+        Set<String> named = all(CLASS, page("architecture.md") + page("replication.md") + page("../CONTRIBUTING.md"));
         assertThat(named).hasSizeGreaterThan(50);
         for (Path source : sources()) {
             named.remove(source.getFileName().toString().replace(".java", ""));

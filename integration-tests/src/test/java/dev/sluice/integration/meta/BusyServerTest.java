@@ -24,10 +24,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.platform.commons.support.ReflectionSupport;
 
-/** Evicting a server that its clients keep busy would only move those clients to the next server. */
+/** B.37: evicting a server that its clients keep busy would only move those clients to the next server. */
 @Tag("long")
-@Tag("soak")
-@Tag("extended")
 final class BusyServerTest {
     private static final int REPLICAS = 3;
     private static final Duration TASK = Duration.ofMillis(900);
