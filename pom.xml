@@ -452,6 +452,35 @@
       <properties><quick.unselected>false</quick.unselected></properties>
     </profile>
     <profile>
+      <!-- Mutation tests. bin/test.sh combines this profile with `quick`, and names the classes and tests of one package. -->
+      <id>mutants</id>
+      <properties><threads>${test.processes}</threads></properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.pitest</groupId><artifactId>pitest-maven</artifactId><version>1.30.2</version>
+            <dependencies>
+              <dependency><groupId>org.pitest</groupId><artifactId>pitest-junit5-plugin</artifactId><version>1.2.3</version></dependency>
+            </dependencies>
+            <configuration>
+              <skip>${quick.unselected}</skip>
+              <excludedGroups><group>long</group><group>process</group></excludedGroups>
+              <!-- A timeout counts as a kill, so only an endless loop or wait may reach it, even on a busy machine. -->
+              <timeoutConstant>30000</timeoutConstant>
+              <timeoutFactor>5</timeoutFactor>
+              <parseSurefireConfig>false</parseSurefireConfig>
+              <!-- Nobody reads the sample that kills a mutant, so jqwik neither shrinks nor remembers it. -->
+              <argLine>${test.jvm.args} -Djqwik.shrinking.default=OFF -Djqwik.database=</argLine>
+              <outputFormats><format>CSV</format><format>HTML</format></outputFormats>
+            </configuration>
+            <executions>
+              <execution><id>mutants</id><phase>process-test-classes</phase><goals><goal>mutationCoverage</goal></goals></execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- `bin/sluice benchmark visible` builds its HBase peer on demand, because HBase has many dependencies. -->
       <id>hbase</id>
       <modules><module>benchmarks/hbase</module></modules>

@@ -184,12 +184,42 @@ soak_parts=(
   'modules *Test'
 )
 # Tags select the tests of the first two.
-soak_part_names=(extended calm-nights "${soak_parts[@]%% *}")
+soak_part_names=(extended calm-nights "${soak_parts[@]%% *}" mutants)
 soak_options=(-Dsluice.effort=soak -Djunit.jupiter.execution.timeout.default=3h)
+
+# What the part `mutants` mutates: a package below dev.sluice, or only the classes listed after it.
+mutated_packages=(
+  # Commits, elections and removals
+  replica.replication
+  meta.guardian
+  # The state machines of a load
+  bulkload.load.app
+  bulkload.load.group
+  bulkload.load.member
+  # Download slots
+  'bulkload.transfer TransferSlots'
+  'replica.load SlotRequest'
+  # Kept writes
+  replica.history
+  'bulkload.load KeepFrom KeepWrites LoadOrder'
+  'meta.load WriteRequirements'
+  'meta.state RestoredWrites'
+  'replica.engine PublishedState'
+  # The deletion of replicas, generations, logs, app checkpoints and meta images
+  'meta.node DiscardRules'
+  'replica.driver Timelines'
+  'replica.lifecycle ReplicaDirectoryTrash TrashSpace'
+  'replica.upkeep GenerationRetention'
+  'replica.storage Flusher'
+  'meta.checkpoint Retention'
+  'meta.image ImageStore'
+)
+killed_percent_min=90
 
 test_usage() {
   cat <<'END'
-Usage: bin/sluice test [--quick [MODULE] | --long | --all | --soak[=PARTS]] [--explore[=SEED]] [--tries=FACTOR] [MAVEN ARGUMENTS]
+Usage: bin/sluice test [--quick [MODULE] | --long | --all | --soak[=PARTS] | --mutate=NAME]
+                       [--explore[=SEED]] [--tries=FACTOR] [MAVEN ARGUMENTS]
 Builds Sluice and runs the core tests, with fixed seeds. Maven's output goes to target/test.log.
 With -pl or -Dtest=, it builds with all checkers, and selects from all tests that are not tagged long.
   --quick [MODULE]  compile what changed, without the checkers; run the tests that start no server or process, with few seeds
@@ -197,6 +227,7 @@ With -pl or -Dtest=, it builds with all checkers, and selects from all tests tha
   --all             run the checkers and the tests of CI: also slow classes, plugins and whole clusters
   --soak            like --all, with many more seeds and rounds
   --soak=PART,...   run only these parts of a soak, each meant to take under 45 minutes; extended has the cases that CI omits
+  --mutate=NAME     run the mutation tests of one package or class, such as replica.history or replica.history.KeepRule
   --explore[=SEED]  run randomized tests with new seeds; SEED repeats such a run
   --tries=FACTOR    multiply the tries of every property test
 END
@@ -294,19 +325,89 @@ summarize_tests() {
     }' <<<"$results"
 }
 
-# Runs the untagged tests of one module, or of all. The profile `quick` compiles only the tests of the modules that are marked here.
-run_quick_tests() {
-  local tests directory modules=''
+# Marks one module, or all, and lists them in $modules. The profile `quick` compiles only the tests of marked modules.
+select_modules() {
+  local tests directory
+  modules=''
   for tests in "$home"/{*,bulkload/*}/src/test/java; do
     directory=${tests%/src/test/java}
     rm -f "$directory/target/quick/selected"
     [[ -d $tests && $directory/ == "$home/${1:+$1/}"* ]] || continue
     mkdir -p "$directory/target/quick"
     touch "$directory/target/quick/selected"
-    modules+=,${directory#"$home"/}
+    modules+=${modules:+,}${directory#"$home"/}
   done
+}
+
+# Runs the untagged tests of one module, or of all.
+run_quick_tests() {
+  local modules
+  select_modules "$1"
   [ -n "$modules" ] || die "--quick $1: the module has no tests of its own; run bin/sluice test -pl $1 -am"
-  run_stage 'quick tests' maven -Pquick -pl "${modules#,}" -am test -DexcludedGroups=long,process -Dsluice.effort=quick
+  run_stage 'quick tests' maven -Pquick -pl "$modules" -am test -DexcludedGroups=long,process -Dsluice.effort=quick
+}
+
+# Mutates an entry of $mutated_packages, and runs only that package's tests. The other arguments go to Maven. The package counts as
+# one test in $results.
+mutate_package() {
+  local name classes class directory modules globs='' reports package
+  read -r name classes <<<"$1"
+  package=dev.sluice.$name
+  reports=$home/target/mutants/$name
+  for directory in "$home"/{*,bulkload/*} ''; do
+    [ ! -d "$directory/src/main/java/${package//.//}" ] || break
+  done
+  [ -n "$directory" ] || die "cannot mutate $package: no such package; expected a name such as replica.history or replica.history.KeepRule"
+  for class in $classes; do
+    [ -f "$directory/src/main/java/${package//.//}/$class.java" ] || die "cannot mutate $package.$class: no such class"
+    globs+="${globs:+,}$package.$class,$package.$class\$*"
+  done
+  select_modules "${directory#"$home"/}"
+  rm -rf "$reports"
+  mkdir -p "$reports"
+  say "mutating $1"
+  # A star matches dots too, so the subpackages are excluded.
+  if ! maven -Pquick,mutants -pl "$modules" -am process-test-classes "-DreportsDirectory=$reports" \
+    "-DtargetClasses=${globs:-$package.*}" "-DexcludedClasses=$package.*.*" \
+    "-DtargetTests=$package.*" "-DexcludedTestClasses=$package.*.*" "${@:2}" >"$reports/maven.log" 2>&1; then
+    tail -n 40 "$reports/maven.log"
+    return 1
+  fi
+  results+=$'RAN\n'
+  durations+=$(score_mutants "$name" "$reports")$'\n' || results+="FAILED $name: the tests must kill $killed_percent_min % of the mutants"$'\n'
+}
+
+# Takes a package and the directory of its reports. Prints the share of killed mutants, and fails if that is too low.
+score_mutants() {
+  # PIT's columns are the file, class, mutator, method, line, status and killing test.
+  LC_ALL=C sort -t, -k1,1 -k5,5n "$2/mutations.csv" |
+    LC_ALL=C awk -F, -v name="$1" -v survivors="$2/survivors.txt" -v percent_min="$killed_percent_min" '
+      BEGIN { printf "" >survivors }
+      $6 == "TIMED_OUT" { timeouts++ }
+      $6 ~ /^(KILLED|TIMED_OUT|MEMORY_ERROR)$/ { killed++; next }
+      { sub(/.*\./, "", $3); print $1 ":" $5, $4, $3, $6 >survivors }
+      END {
+        percent = NR ? int(100 * killed / NR) : 0
+        printf "%s: %d of %d mutants killed (%d %%), %d by timeout; see %s\n", name, killed, NR, percent, timeouts, survivors
+        exit percent < percent_min
+      }'
+}
+
+mutate_packages() {
+  local entry
+  for entry in "${mutated_packages[@]}"; do
+    with_build_lock mutate_package "$entry" "$@" || return
+  done
+}
+
+# Reduces $mutated_packages to one package or class, which need not be listed there.
+select_mutants() {
+  local entry selected=$1
+  [[ ${1##*.} != [[:upper:]]* ]] || selected="${1%.*} ${1##*.}"
+  for entry in "${mutated_packages[@]}"; do
+    [ "${entry%% *}" != "$1" ] || selected=$entry
+  done
+  mutated_packages=("$selected")
 }
 
 # The README's command. It omits the checkers, the slow classes, and the modules with large downloads.
@@ -329,6 +430,7 @@ run_soak_part() {
   case "$1" in
     extended) run_stage "$1" maven_side_by_side 1 -Pbuilt package -Dsluice.effort=extended -Dgroups=extended ;;
     calm-nights) run_stage "$1" maven -Ponly-integration-tests "${arguments[@]}" -Dtest.processes=1 -Dgroups=alone ;;
+    mutants) run_stage "$1" mutate_packages ;;
     # Only one month fits into a part.
     month) arguments+=(-Dsluice.seeds=1) ;;
   esac
@@ -365,6 +467,7 @@ run_checked_tests() {
   run_stage 'long tests' maven_side_by_side 1 -Pbuilt package -Dgroups=long "-DexcludedGroups=alone${excluded:+,$excluded}"
   run_stage 'tests that run alone' maven -Ponly-integration-tests -Pbuilt package -Dtest.processes=1 -Dgroups=alone \
     ${excluded:+"-DexcludedGroups=$excluded"}
+  [[ $1 != --soak || -n $selects ]] || run_soak_part mutants
 }
 
 run_tests() {
@@ -373,8 +476,8 @@ run_tests() {
   while [ $# -gt 0 ]; do
     case "$1" in
       -h | --help) test_usage && return ;;
-      --quick | --long | --all | --soak | --soak=*)
-        [ "$mode" = --short ] || die "$mode and $1: give only one of --quick, --long, --all and --soak"
+      --quick | --long | --all | --soak | --soak=* | --mutate | --mutate=*)
+        [ "$mode" = --short ] || die "$mode and $1: give only one of --quick, --long, --all, --soak and --mutate"
         mode=${1%%=*}
         if [[ $1 == --soak=* ]]; then
           parts=${1#*=}
@@ -383,6 +486,11 @@ run_tests() {
           for part in $parts; do
             is_one_of "$part" "${soak_part_names[@]}" || die "$1: no part is named $part; expected: ${soak_part_names[*]}"
           done
+        fi
+        if [ "$mode" = --mutate ]; then
+          [[ $1 =~ ^--mutate=([[:alnum:]]+(\.[[:alnum:]]+)*)$ ]] || die "$1: expected a package or class, such as --mutate=replica.history"
+          select_mutants "${BASH_REMATCH[1]#dev.sluice.}"
+          parts=mutants
         fi
         if [[ $1 == --quick && ${2:--} != -* ]]; then
           shift
@@ -417,6 +525,9 @@ run_tests() {
   if [ "$mode" = --quick ]; then
     target=target/quick
     with_build_lock run_quick_tests "$module"
+  elif [ "$parts" = mutants ]; then
+    # This part needs neither the checked build nor any program.
+    run_soak_part mutants
   elif [[ $mode == --short && -z $selects ]]; then
     run_core_tests
   else

@@ -231,6 +231,26 @@ class TestCommandTest {
     }
 
     @Test
+    void aPackageFailsUnlessNineOfTenMutantsAreKilled() throws Exception {
+        Files.createDirectories(home.resolve("common/src/test/java"));
+        Files.createFile(Files.createDirectories(home.resolve("common/src/main/java/dev/sluice/a"))
+                .resolve("A.java"));
+        String killed = "A.java,dev.sluice.a.A,pit.Math,add,3,KILLED,ATest\n";
+        String missed = "A.java,dev.sluice.a.A,pit.Math,add,7,NO_COVERAGE,none\n";
+
+        Result result = run(killed.repeat(9) + missed, 0, "--mutate=a.A");
+
+        assertThat(result.lines).anyMatch(line -> line.startsWith("a: 9 of 10 mutants killed (90 %)"));
+        assertThat(home.resolve("target/mutants/a/survivors.txt")).hasContent("A.java:7 add Math NO_COVERAGE");
+        assertThat(result.code).isZero();
+        assertThat(run(killed.repeat(8) + missed, 0, "--mutate=a").code).isOne();
+        assertThat(run("", 0, "--mutate=a").code).isOne();
+        assertThat(run(killed, 1, "--mutate=a").code).isOne();
+        assertThat(run(killed, 0, "--mutate=a.B").lastLine()).contains("no such class");
+        assertThat(run(killed, 0, "--mutate=b").lastLine()).contains("no such package");
+    }
+
+    @Test
     void aQuickRunOmitsOtherModulesAndTaggedTests() throws Exception {
         for (String module : List.of("common", "client")) {
             Files.createDirectories(home.resolve(module + "/src/test/java"));
@@ -268,6 +288,7 @@ class TestCommandTest {
                 echo "mvn $*"
                 case "$*" in
                   *-DskipTests*) exit ;;
+                  *,mutants*) reports=target/mutants/a; cp report $reports/mutations.csv ;;
                   *-Pquick*) reports=common/target/quick/surefire-reports ;;
                   *) reports=common/target/surefire-reports ;;
                 esac
