@@ -13,6 +13,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests a learner whose primary lost its last proposal in a crash, kept its ballot, and proposed another mutation at the same decree. The
@@ -78,6 +80,92 @@ final class LearnerTest {
         perform(learner.onDirective(new Configuration(BALLOT, PRIMARY, List.of(), List.of(SELF), 1), 20_200));
         assertThat(learner.name()).isEqualTo(RoleName.LEARNER);
         assertThat(asked.get(asked.size() - 1).needsCheckpoint()).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "an earlier learn request, 5, 10.0.0.2, true, 8",
+        "an earlier ballot, 4, 10.0.0.2, true, 9",
+        "another primary, 5, 10.0.0.3, true, 9",
+        "an earlier membership, 5, 10.0.0.2, false, 9",
+    })
+    void aStrayPrepareIsRefused(String origin, long ballot, String host, boolean toLearner, long learnId) {
+        Prepare stray =
+                new Prepare(0, new Ballot(ballot), new HostPort(host, 34801), List.of(LOST), 3, toLearner, learnId, 3);
+
+        perform(learner.onPrepare(1, stray, 20_000));
+
+        assertThat(committed).as(origin).isEmpty();
+        assertThat(answers).hasSize(1).doesNotContain(Outcome.OK);
+    }
+
+    @Test
+    void aPrepareThatOvertakesTheLearnReplyIsNotApplied() {
+        perform(learner.onTick(40_000));
+
+        prepare(LEARN_ID + 1, List.of(PROPOSED_AFTER), 3);
+
+        assertThat(appended).isEmpty();
+        assertThat(answers).containsExactly(Outcome.GAP);
+    }
+
+    @Test
+    void theReplyToAnEarlierLearnRequestIsIgnored() {
+        perform(learner.onTick(40_000));
+
+        perform(learner.onLearned(LEARN_ID, new LearnAnswer.Log(List.of(LOST), 4), 40_000));
+
+        assertThat(committed).isEmpty();
+    }
+
+    @Test
+    void aLateCheckpointVoidsTheProgressSince() {
+        prepare(LEARN_ID, List.of(PROPOSED_AFTER), 3);
+
+        perform(learner.onLearned(FIRST_LEARN_ID, new LearnAnswer.Installed(2), 20_000));
+        prepare(LEARN_ID, List.of(), 3);
+        assertThat(answers).containsExactly(Outcome.OK, Outcome.GAP);
+
+        committed.clear();
+        prepare(LEARN_ID, List.of(PROPOSED_AFTER), 2);
+        assertThat(committed).isEmpty();
+    }
+
+    @Test
+    void aCommitPointDoesNotReachBeyondTheMutationsThatWereCompared() {
+        prepare(LEARN_ID, List.of(mutation(2, 20, "two")), 3);
+
+        assertThat(committed).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, SECONDARY", "false, PRIMARY"})
+    void aPrepareForALearnerIsRefusedByAMember(boolean isSecondary, RoleName role) {
+        perform(learner.onDirective(
+                new Configuration(
+                        new Ballot(6),
+                        isSecondary ? PRIMARY : SELF,
+                        List.of(isSecondary ? SELF : PRIMARY),
+                        List.of(),
+                        1),
+                0));
+
+        perform(learner.onPrepare(
+                1, new Prepare(0, new Ballot(7), PRIMARY, List.of(PROPOSED_AFTER), 3, true, LEARN_ID, 3), 0));
+
+        assertThat(answers).containsExactly(Outcome.NOT_IN_ROLE);
+        assertThat(learner.name()).isEqualTo(role);
+    }
+
+    /** The driver installs a downloaded checkpoint only if the role still waits for it. */
+    @Test
+    void aPromotedLearnerWantsNoCheckpoint() {
+        assertThat(learner.awaitsLearnReply(LEARN_ID)).as("already answered").isFalse();
+        perform(learner.onTick(40_000));
+
+        perform(learner.onDirective(new Configuration(BALLOT.next(), PRIMARY, List.of(SELF), List.of(), 1), 40_000));
+
+        assertThat(learner.awaitsLearnReply(LEARN_ID + 1)).isFalse();
     }
 
     private void prepare(long learnId, List<Mutation> mutations, long lastCommitted) {

@@ -7,6 +7,7 @@ import dev.sluice.common.HostPort;
 import dev.sluice.replica.mutation.Change;
 import dev.sluice.replica.mutation.Mutation;
 import dev.sluice.replica.replication.PrepareAnswer.Outcome;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -59,6 +60,29 @@ final class PeerTest {
 
         assertThat(member.onLogRead(primary, 51, List.of(mutation(51)), 0)).isEmpty();
         assertThat(member.send(primary, 0)).containsExactly(new Effect.ReadLog(LEARNER, 41));
+    }
+
+    @Test
+    void aLearnerThatAsksAgainIsCreditedOnlyWithWhatItStillSharesWithThePrimary() {
+        Peer earlier = Peer.learner(catchUpRequest(7, false), 8, null);
+
+        assertThat(Peer.learner(catchUpRequest(4, false), 8, earlier).countIfCaughtUp(7))
+                .isFalse();
+        assertThat(Peer.learner(catchUpRequest(9, false), 8, null).countIfCaughtUp(9))
+                .isFalse();
+    }
+
+    @Test
+    void repeatedGapsDelayTheNextPrepareMoreEachTime() {
+        Peer member = Peer.member(LEARNER, 101);
+        List<Effect> pauses = new ArrayList<>();
+
+        for (long nowMs = 0; nowMs < 300; nowMs += 100) {
+            member.onAnswer(answerTo(member.send(primary, nowMs), Outcome.GAP, 100), nowMs);
+            pauses.addAll(member.wakeForRetry(nowMs));
+        }
+
+        assertThat(pauses).containsExactly(new Effect.Wake(10), new Effect.Wake(15));
     }
 
     private static PrepareAnswer answerTo(List<Effect> sent, Outcome outcome, long lastPrepared) {
