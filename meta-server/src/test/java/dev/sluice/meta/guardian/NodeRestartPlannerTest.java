@@ -3,6 +3,9 @@ package dev.sluice.meta.guardian;
 import static dev.sluice.meta.guardian.Clusters.P;
 import static dev.sluice.meta.guardian.Clusters.configured;
 import static dev.sluice.meta.guardian.Clusters.n;
+import static dev.sluice.meta.guardian.Notation.history;
+import static dev.sluice.meta.guardian.Notation.outcome;
+import static dev.sluice.meta.guardian.Notation.servers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.common.HostPort;
@@ -10,8 +13,11 @@ import dev.sluice.meta.guardian.ReplicaView.Role;
 import dev.sluice.meta.state.MetaRecord;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Node;
+import dev.sluice.meta.state.PartitionRecord.PartitionsConfigured;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class NodeRestartPlannerTest {
     @Test
@@ -99,6 +105,53 @@ class NodeRestartPlannerTest {
         MetaState after = settle(configured(1, 2, 1), cluster);
         assertThat(members(after)).containsExactly(n(1));
         assertThat(registered(after)).containsExactly(n(2));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            123               | arriving, silent log=9, ok | 32
+            123               | arriving, failed log=9, ok | 32
+            123               | silent, arriving, log=9    | 13
+            123               | ok, arriving, log=9        | 13
+            123               | arriving, arriving, silent | same
+            123 suspend       | ok, arriving log=9         | same
+            123 substitute=12 | arriving, arriving         | suspended
+            123 1             | arriving, ok, ok           | suspended
+            # Formats without elections
+            format=6 12  | arriving failed, dead | 2
+            format=6 1   | arriving empty        | 1
+            format=6 1 1 | arriving empty        | same
+            # A dropped app
+            123 drop              | committed=5, arriving, arriving log=4 | 12
+            123 drop              | committed=5, arriving, log=4          | same
+            123 drop              | failed committed=9, arriving, ok      | same
+            1 drop                | arriving empty                        | same
+            123 drop              | arriving empty                        | 23
+            123 drop substitute=1 | arriving, ok                          | 23
+            123 drop substitute=1 | arriving, arriving                    | 23
+            123 drop substitute=1 | arriving                              | same
+            """)
+    void aRestartLeavesThePartitionToMembersWithAllWrites(String history, String servers, String expected) {
+        MetaState state = history(history);
+
+        assertThat(outcome(state, NodeRestartPlanner.settle(state, servers(state, servers), 2)))
+                .isEqualTo(expected);
+    }
+
+    @Test
+    void aServerIsNotRegisteredUntilItHasLeftTheLastOfManyPartitions() {
+        MetaState state = Clusters.app(5_001, 2);
+        state = state.replay(List.of(new PartitionsConfigured(
+                1,
+                state.partitions().stream()
+                        .map(partition -> partition.configuration().next(n(1), List.of(n(2))))
+                        .toList())));
+        Clusters cluster = new Clusters().live(1).node(2, NodeLiveness.ARRIVING);
+
+        state = settle(state, cluster);
+
+        assertThat(registered(state)).isEmpty();
+        assertThat(registered(settle(state, cluster))).containsExactly(n(2));
     }
 
     private static MetaState settle(MetaState state, Clusters cluster) {

@@ -3,6 +3,10 @@ package dev.sluice.meta.guardian;
 import static dev.sluice.meta.guardian.Clusters.P;
 import static dev.sluice.meta.guardian.Clusters.configure;
 import static dev.sluice.meta.guardian.Clusters.n;
+import static dev.sluice.meta.guardian.Notation.history;
+import static dev.sluice.meta.guardian.Notation.nodes;
+import static dev.sluice.meta.guardian.Notation.outcome;
+import static dev.sluice.meta.guardian.Notation.servers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.bulkload.load.app.GenerationSizes;
@@ -198,6 +202,85 @@ class PrimaryElectionTest {
             assertThat(serving()).isEmpty();
             assertThat(PrimaryElection.of(state, partition(), view).describe()).contains(doubt);
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            123 suspend            | ok, silent log=9             | same
+            123 suspend            | complete                     | same
+            123 suspend            | ok, dead, dead, ok           | same
+            123 suspend            | ok, ok, stale log=9          | 1
+            123 suspend drop       | ok, ok, ok                   | same
+            123                    | arriving, arriving, arriving | same
+            123 1 suspend          | dead, ok, ok                 | same
+            123 1 suspend forget=1 | dead, ok, log=6              | 3
+            1234 12 suspend        | ok, dead, ok, ok             | same
+            123 suspend            | dead, ok, ok                 | 2
+            # Damaged copies
+            123 suspend   | failed log=9, ok             | 2
+            123 suspend   | failed log=9 committed=5, ok | 2
+            123 suspend   | failed log=9 committed=6, ok | same
+            123 suspend   | failed, empty                | same
+            123 suspend   | failed, failed log=9, empty  | 2
+            123 1 suspend | failed log=9 committed=6, ok | 2
+            # Only a restore that has published nothing may restart empty.
+            123 suspend restore forget=1     | dead, empty, empty  | 2
+            123 suspend restore substitute=1 | empty, empty, empty | 1
+            123 suspend restore publish      | empty, empty, empty | same
+            # The data of a substitute proves nothing.
+            123 suspend substitute=1               | outdated, log=9                    | 2
+            123 suspend substitute=1               | outdated, failed                   | same
+            123 suspend substitute=1               | empty, failed, empty               | 2
+            123 suspend substitute=12              | ok, ok                             | same
+            123 suspend substitute=12 forget=3     | ok, ok                             | 1 forked
+            123 suspend substitute=123             | ok, ok, outdated                   | same
+            123 suspend substitute=123             | ok, ok, empty                      | same
+            123 suspend substitute=123             | ok, failed, failed                 | same
+            123 suspend substitute=123             | ok, ok, ok, timeline=7 committed=9 | 1 forked
+            123 1 suspend substitute=1             | ok, ok, ok                         | 1 forked
+            123 1 suspend substitute=1             | ok, log=9, ok                      | same
+            123 1 eligible=23 suspend substitute=1 | empty, complete                    | 2
+            """)
+    void anElectionWaitsWhileABetterCopyMayExist(String history, String servers, String expected) {
+        state = history(history);
+
+        assertThat(outcome(state, PrimaryElection.resume(state, List.of(P), servers(state, servers))))
+                .isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"12, same", "11, 1 forked"})
+    void aNewLeaderKnowsWhatWasCommittedBeforeTheSuspension(int format, String expected) {
+        state = history("format=" + format + " 123 substitute=123");
+        state = state.replay(NodeRestartPlanner.settle(state, servers(state, "arriving reported=9"), 2));
+
+        assertThat(outcome(state, PrimaryElection.resume(state, List.of(P), servers(state, "ok, ok, ok"))))
+                .isEqualTo(expected);
+    }
+
+    @Test
+    void aLastMemberThatCouldWriteAloneIsTheOnlyVoter() {
+        state = history("123 1");
+
+        assertThat(outcome(state, NodeRestartPlanner.settle(state, servers(state, "arriving, arriving log=9"), 1)))
+                .isEqualTo("same");
+    }
+
+    @Test
+    void withoutEvidenceOnlyASubstituteIsDoubted() {
+        state = history("12 substitute=1");
+
+        assertThat(nodes("12"))
+                .filteredOn(node -> CopyEvidence.NONE.isBack(node, partition()))
+                .containsExactly(n(2));
+    }
+
+    @Test
+    void aCompleteFormerMemberIsNotElectedWithoutASuspension() {
+        state = history("123 1 eligible=23");
+
+        assertThat(PrimaryElection.resume(state, List.of(P), servers(state, "ok, complete")))
+                .isEmpty();
     }
 
     private static MetaState withReplicas(int count) {

@@ -4,6 +4,9 @@ import static dev.sluice.meta.guardian.Clusters.P;
 import static dev.sluice.meta.guardian.Clusters.configure;
 import static dev.sluice.meta.guardian.Clusters.configured;
 import static dev.sluice.meta.guardian.Clusters.n;
+import static dev.sluice.meta.guardian.Notation.digits;
+import static dev.sluice.meta.guardian.Notation.history;
+import static dev.sluice.meta.guardian.Notation.servers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.common.HostPort;
@@ -14,6 +17,8 @@ import dev.sluice.meta.state.Node;
 import dev.sluice.meta.state.NodeRecord.NodeRegistered;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class RecallPlannerTest {
     private MetaState state = configured(1, 1, 2, 3).replay(List.of(new AppDropped(1, 1, 100)));
@@ -98,6 +103,59 @@ class RecallPlannerTest {
         state = configure(state, 2_000, 3);
 
         assertThat(recall(new Clusters().live(1, 2).onDisk(1, 5, 5))).isEqualTo(new RecallPlanner.Blocked(n(3)));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            123 suspend | ok, log=9, ok                      | same
+            123         | failed log=9, ok, ok               | 23
+            123         | primary committed=5, secondary, ok | 12
+            # The old primary may still serve.
+            123 | silent, ok, ok   | waits for 1
+            123 | arriving, ok, ok | waits for 1
+            123 | left, ok, ok     | 23
+            # A single restarted copy may lack writes.
+            123               | ok                  | suspended
+            123               | dead, secondary     | 2
+            123               | ok, empty           | 1
+            123 forget=2      | ok                  | 1
+            1                 | ok                  | same
+            format=6 123      | ok                  | 1
+            123 substitute=12 | ok, ok              | suspended
+            123               | empty, empty, empty | suspended
+            format=6 123      | empty, empty, empty | same
+            # Former members
+            123 12   | ok, ok, log=9 committed=6      | 3
+            123 12   | ok, ok, log=9 committed=5      | same
+            123 12   | primary, ok, log=9 committed=6 | same
+            123 12 1 | empty, ok, log=9 committed=6   | 3
+            123 12 1 | empty, ok, log=9 committed=5   | 2
+            123 12 1 | empty, ok, dead                | 2
+            123 12 1 | empty, silent, ok              | waits for 2
+            123 12 1 | empty, dead, ok                | blocked by 2
+            """)
+    void aRecallResumesOnlyFromACopyWithAllWrites(String history, String servers, String expected) {
+        state = history(history + " drop");
+
+        assertThat(describe(RecallPlanner.of(state, state.requirePartition(P), servers(state, servers))))
+                .isEqualTo(expected);
+    }
+
+    private String describe(RecallPlanner.Outcome outcome) {
+        if (outcome instanceof RecallPlanner.Ready ready) {
+            return ready.configuration().equals(state.requirePartition(P).configuration())
+                    ? "same"
+                    : digits(ready.configuration().members());
+        }
+        if (outcome instanceof RecallPlanner.Undecided undecided) {
+            return "waits for " + digits(List.of(undecided.server()));
+        }
+        if (outcome instanceof RecallPlanner.Blocked blocked) {
+            return "blocked by " + digits(List.of(blocked.server()));
+        }
+        assertThat(((RecallPlanner.Suspended) outcome).suspension().voters())
+                .isEqualTo(state.requirePartition(P).configuration().members());
+        return "suspended";
     }
 
     private RecallPlanner.Outcome recall(Clusters cluster) {

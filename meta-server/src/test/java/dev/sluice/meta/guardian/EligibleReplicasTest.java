@@ -1,0 +1,148 @@
+package dev.sluice.meta.guardian;
+
+import static dev.sluice.meta.guardian.Clusters.NOW_MS;
+import static dev.sluice.meta.guardian.Clusters.P;
+import static dev.sluice.meta.guardian.Notation.digits;
+import static dev.sluice.meta.guardian.Notation.history;
+import static dev.sluice.meta.guardian.Notation.nodes;
+import static dev.sluice.meta.guardian.Notation.outcome;
+import static dev.sluice.meta.guardian.Notation.servers;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.meta.state.Eligibility;
+import dev.sluice.meta.state.MetaRecord;
+import dev.sluice.meta.state.MetaState;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** B.34: a former member succeeds a lone primary only if it has every write, and that primary has stopped. See {@link Notation}. */
+final class EligibleReplicasTest {
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            123               | 1  | 2 | ok, ok, dead | 23
+            123               | 12 | 3 | ok, ok, ok   | 3
+            123 12 eligible=3 | 1  | 3 | ok, ok, ok   | 23
+            123 1 eligible=23 | 2  | 2 | dead, ok, ok | 13
+            123 1 eligible=23 | 12 | 3 | ok, ok, ok   | 3
+            # Writes have continued without n3, or will.
+            123 12            | 1  | 2 | ok, ok, ok | 2
+            123               | 12 | 2 | ok, ok, ok | no limit
+            123 replicas=1    | 1  | 2 | ok, ok, ok | no limit
+            123 1 eligible=23 | 12 | 2 | ok, ok, ok | no limit
+            # A restart may have lost writes.
+            123               | 1 | 2 | ok, arriving, ok | 3
+            12                | 1 | 2 | ok, arriving     | no limit
+            123 1 eligible=23 | 1 | 2 | ok, ok, arriving | 2
+            # Other histories
+            123 1 eligible=23 | 2 timeline=7 | 2 | dead, ok, ok | no limit
+            format=13 123     | 1            | 2 | ok, ok, ok   | no limit
+            """)
+    void onlyMembersThatLeftAfterTheLastWriteAreEligible(
+            String history, String change, int minimum, String servers, String eligible) {
+        MetaState before = history(history);
+        MetaState after = history(history + " " + change);
+
+        Eligibility found = after.replay(
+                        new EligibleReplicas(servers(before, servers), minimum).update(before, after, List.of(P)))
+                .requirePartition(P)
+                .eligibility();
+
+        assertThat(found == null ? "no limit" : digits(found.replicas())).isEqualTo(eligible);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"wantsLimit=9, 9", "stale wantsLimit=3, 7", "ok, 7", "'dead empty, wantsLimit=3', 7"})
+    void onlyTheCurrentPrimaryChangesTheCommitLimit(String servers, long limit) {
+        MetaState state = history("123 1 eligible=23");
+        state = state.replay(update(state, "wantsLimit=7"));
+
+        state = state.replay(update(state, servers));
+
+        assertThat(state.requirePartition(P).eligibility())
+                .isEqualTo(new Eligibility(nodes("23"), new Eligibility.Position(1, limit)));
+        assertThat(update(state, servers)).isEmpty();
+    }
+
+    @Test
+    void theCommitLimitOutlastsAFailover() {
+        MetaState before = history("123 1 eligible=23");
+        before = before.replay(update(before, "wantsLimit=7"));
+        MetaState after = Clusters.configure(before, NOW_MS, 2);
+
+        after = after.replay(
+                new EligibleReplicas(servers(before, "dead, ok, ok"), 2).update(before, after, List.of(P)));
+
+        assertThat(after.requirePartition(P).eligibility())
+                .isEqualTo(new Eligibility(nodes("13"), new Eligibility.Position(1, 7)));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            123 1 eligible=23         | dead, complete             | suspended
+            123 1 eligible=23         | failed, complete           | suspended
+            123 1 eligible=23         | unreachable, complete      | suspended
+            123 1 eligible=23         | unreachable, complete hung | same
+            123 1 eligible=23         | hung, complete             | same
+            123 1 eligible=23         | silent, complete           | same
+            123 1 eligible=23         | dead, ok, silent complete  | same
+            123 12 1 eligible=2       | dead, dead, complete       | same
+            123 12 eligible=3         | dead, ok, complete         | same
+            123 1 eligible=23 drop    | dead, complete             | same
+            123 1 eligible=23 suspend | dead, complete             | same
+            """)
+    void aPartitionIsSuspendedIfItsMembersAreLostAndASuccessorIsReady(String history, String servers, String expected) {
+        MetaState state = history(history);
+
+        assertThat(outcome(state, new EligibleReplicas(servers(state, servers), 3).suspend(state, List.of(P))))
+                .isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            dead, complete        | 2
+            arriving, complete    | 2
+            unreachable, complete | 2
+            empty, complete       | 2
+            # The old primary may still serve reads.
+            silent, complete            | same
+            unreachable stale, complete | same
+            # The successor may lack writes.
+            dead, ok, ok           | same
+            dead, stale complete   | same
+            dead, silent complete  | same
+            dead, ok, ok, complete | same
+            # The healthiest one wins.
+            dead, complete hung, complete evicted | 3
+            dead, complete evicted, complete      | 3
+            dead, dead complete, complete         | 3
+            """)
+    void aCompleteReplicaWinsAloneOnceTheOldPrimaryHasStopped(String servers, String expected) {
+        MetaState state = history("123 1 eligible=23 suspend");
+
+        assertThat(outcome(state, PrimaryElection.resume(state, List.of(P), servers(state, servers))))
+                .isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            123 1 eligible=23            | 1 | ok     | 1
+            123 1 eligible=23 replicas=1 | 2 | ok     | 1
+            123 1 eligible=23            | 2 | ok     | same
+            123 1 eligible=23            | 1 | silent | same
+            123 1 eligible=23 suspend    | 1 | ok     | same
+            123 1                        | 1 | ok     | same
+            """)
+    void aLowerMinimumEndsTheEligibilityOnlyUnderALivePrimary(
+            String history, int minimum, String servers, String expected) {
+        MetaState state = history(history);
+
+        assertThat(outcome(state, new EligibleReplicas(servers(state, servers), minimum).release(state, List.of(P))))
+                .isEqualTo(expected);
+    }
+
+    private static List<MetaRecord> update(MetaState state, String servers) {
+        return new EligibleReplicas(servers(state, servers), 2).update(state, state, List.of(P));
+    }
+}
