@@ -6,6 +6,7 @@ import static dev.sluice.meta.guardian.Clusters.app;
 import static dev.sluice.meta.guardian.Clusters.configure;
 import static dev.sluice.meta.guardian.Clusters.configured;
 import static dev.sluice.meta.guardian.Clusters.n;
+import static dev.sluice.meta.guardian.Notation.history;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.common.Ballot;
@@ -261,6 +262,24 @@ class GuardianTest {
                 plan(state, new Clusters().node(1, NodeLiveness.DEAD).live(2, 3));
         assertThat(plan.configurations()).isEmpty();
         assertThat(plan.learners()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"123, 0, false", "123 forget=3, 0, true", "123 drain=3, 0, true", "123, 86400000, true"})
+    void aRemovedNodeIsNotAwaitedIfItWillNotReturnOrTheClockWentBack(String history, long aheadMs, boolean isReplaced) {
+        MetaState state = configure(history(history), NOW_MS + aheadMs, 1, 2);
+
+        assertThat(plan(state, new Clusters().live(1, 2, 4)).learners()).hasSize(isReplaced ? 1 : 0);
+    }
+
+    @Test
+    void anUnconfirmedHandoverIsCheckedAgainAfterTenSeconds() {
+        PendingChanges moving = new PendingChanges(Map.of(), Map.of(P, Move.primary(n(2), NOW_MS)), Map.of());
+
+        GuardianPlan plan = guardian.plan(
+                configured(1, 1, 2, 3), List.of(P), new Clusters().live(1, 2, 3).view(), moving);
+
+        assertThat(plan.againAtMs()).hasValue(NOW_MS + 10_000);
     }
 
     private GuardianPlan plan(MetaState state, Clusters cluster) {
