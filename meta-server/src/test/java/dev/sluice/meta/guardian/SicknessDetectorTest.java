@@ -1,10 +1,13 @@
 package dev.sluice.meta.guardian;
 
+import static dev.sluice.meta.guardian.Clusters.P;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.wire.internal.Beat;
 import dev.sluice.wire.internal.DiskHealth;
+import dev.sluice.wire.internal.LinkHealth;
 import dev.sluice.wire.internal.ReadHealth;
 import java.util.List;
 import java.util.Map;
@@ -12,6 +15,8 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class SicknessDetectorTest {
     private static final long SLOW_MICROS = 200_000;
@@ -19,6 +24,7 @@ class SicknessDetectorTest {
     private final SicknessDetector detector = new SicknessDetector();
     private final Map<HostPort, Beat> beats = new TreeMap<>();
     private Map<HostPort, NodeHealth> verdicts = Map.of();
+    private Reachability links = new Reachability(Map.of(), Map.of(), "");
 
     @BeforeEach
     void fourFastServers() {
@@ -117,7 +123,7 @@ class SicknessDetectorTest {
     void aPauseOfTheLeaderIsNoEvidenceAndANewLeaderKeepsTheBar() {
         detector.restore(node(1), List.of("/a", "/removed"));
         disk(2).setLatencyMicros(SLOW_MICROS);
-        verdicts = detector.advance(3_600_000, beats, new Reachability(Map.of(), Map.of(), ""));
+        verdicts = detector.advance(3_600_000, beats, links);
         assertThat(after(0)).containsExactly("1 /a recovering");
     }
 
@@ -152,9 +158,104 @@ class SicknessDetectorTest {
         assertThat(health(1).sicknesses().get(0).evidence()).startsWith("a read has been blocked for 8 s");
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            # kind | n1 to n4, in ms or percent | verdicts
+            write  | 50 10 10 10                | 1 /a evicted
+            write  | 60 20 20 20                | ''
+            write  | 60 1 12 40                 | 1 /a evicted
+            write  | 60 1 13 40                 | ''
+            write  | 50 50 0 0                  | 1 /a slow, 2 /a slow
+            read   | 100 20 20 20               | 1 /a evicted
+            read   | 100 21 21 21               | ''
+            read   | 100 100 1 1                | 1 /a slow, 2 /a slow
+            pause  | 20 4 4 4                   | 1  evicted
+            pause  | 20 20 0 0                  | 1  slow, 2  slow
+            """)
+    void slowMeansTheThresholdAndFiveTimesTheMedianOfTheOthers(String kind, String values, String expected) {
+        for (int i = 1; i <= 4; i++) {
+            int value = Integer.parseInt(values.split(" ", -1)[i - 1]);
+            switch (kind) {
+                case "write" -> disk(i).setLatencyMicros(1_000L * value);
+                case "read" -> disk(i).setReads(new ReadHealth(1_000L * value, 0, 0, 0));
+                default -> beat(i).setPausedPercent(value);
+            }
+        }
+
+        assertThat(String.join(", ", after(SicknessDetector.SLOW_MS))).isEqualTo(expected);
+    }
+
+    @Test
+    void aHungDiskConcernsOnlyItsOwnReplicas() {
+        disk(1).setWaitMs(8_000).setLongestWaitMs(8_000).setReplicas(List.of("1.0"));
+        disk(2).setLongestWaitMs(1_000).setReplicas(List.of("1.0"));
+
+        after(1_000);
+
+        assertThat(health(1).isHung(P)).isTrue();
+        assertThat(health(1).isHung(new Gpid(1, 1))).isFalse();
+        assertThat(health(1).barred()).containsExactly("/a");
+        assertThat(health(1).sicknesses()).map(Sickness::subject).containsExactly(node(1) + " /a");
+        assertThat(health(2).waitMs(P)).isEqualTo(1_000);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"/a, slow", "/removed, evicted"})
+    void aRecoveringDiskDelaysOtherEvictionsUnlessItWasRemoved(String barred, String condition) {
+        detector.restore(node(2), List.of(barred));
+        disk(1).setLatencyMicros(SLOW_MICROS);
+
+        assertThat(after(SicknessDetector.SLOW_MS)).contains("1 /a " + condition);
+    }
+
+    /** B.35. */
+    @Test
+    void oneEndOfABrokenLinkLeavesAfterSixSeconds() {
+        linkN1AndN2(false, 0);
+        assertThat(after(5_000)).isEmpty();
+        assertThat(after(1_000)).containsExactly("2  unreachable");
+
+        linkN1AndN2(true, 0);
+
+        assertThat(after(1_000)).containsExactly("2  recovering");
+        assertThat(health(2).sicknesses().get(0).evidence()).contains(node(1).toString());
+    }
+
+    @Test
+    void aLossyLinkIsFaultyFromAQuarterOfLateProbesUntilThatHasHalved() {
+        linkN1AndN2(true, 24);
+        assertThat(after(10_000)).isEmpty();
+        linkN1AndN2(true, 25);
+        assertThat(after(1_000)).containsExactly("2  unreachable");
+        linkN1AndN2(true, 13);
+        assertThat(after(10_000)).containsExactly("2  unreachable");
+        linkN1AndN2(true, 12);
+        assertThat(after(6_000)).containsExactly("2  recovering");
+    }
+
+    @Test
+    void aNewLeaderBlamesTheSameEndOfALink() {
+        detector.restore(node(1), List.of(""));
+        linkN1AndN2(true, 50);
+
+        assertThat(after(1_000)).containsExactly("1  unreachable");
+    }
+
+    /** All other links are healthy. */
+    private void linkN1AndN2(boolean passes, int latePercent) {
+        beats.forEach((from, beat) -> beats.keySet().stream()
+                .filter(to -> !to.equals(from))
+                .forEach(to -> {
+                    boolean isOther = from.port() > 2 || to.port() > 2;
+                    beat.putToReached(to.toString(), isOther || passes);
+                    beat.putToLinks(to.toString(), new LinkHealth(isOther ? 0 : latePercent, 0));
+                }));
+        links = new Reachability(beats, Map.of(), "");
+    }
+
     private List<String> after(long ms) {
         for (long passedMs = 0; passedMs < ms; passedMs += 1_000) {
-            verdicts = detector.advance(1_000, beats, new Reachability(Map.of(), Map.of(), ""));
+            verdicts = detector.advance(1_000, beats, links);
         }
         return verdicts.values().stream()
                 .flatMap(health -> health.sicknesses().stream())
