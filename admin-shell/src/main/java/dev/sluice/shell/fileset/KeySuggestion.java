@@ -26,6 +26,7 @@ record KeySuggestion(Optional<Result> key, List<Result> candidates) {
     private static final Pattern OWN_ID = Pattern.compile("id|uuid|guid|key|pk|sku|isbn|fid|objectid");
     private static final Pattern ANY_ID = Pattern.compile("(.* )?(" + OWN_ID + "|userid)");
     private static final Pattern CODE = Pattern.compile(".*(id|code)|(.* )?(no|nr|number|index|iso|fips|zip)");
+    private static final Pattern LABEL = Pattern.compile(".*(name|code|symbol)");
     private static final Pattern PERIOD =
             Pattern.compile("(.* )?(year|quarter|month|week|day|date|dt|time|datetime|timestamp|ts|period|version)");
 
@@ -76,13 +77,23 @@ record KeySuggestion(Optional<Result> key, List<Result> candidates) {
     private static boolean isConvincing(InputSample sample, Result unique, boolean isFirstChoice) {
         String name = unique.key();
         if (isId(sample, name)) {
-            return isFirstChoice || (unique.isComplete() && unique.records() >= CONVINCING_RECORDS_MIN);
+            // Beside order_no, customer_id refers to another table.
+            String first = sample.columns().get(0);
+            boolean hasRival = !isNamed(OWN_ID, name) && !name.equals(first) && isNamed(CODE, first);
+            return (isFirstChoice && !hasRival) || (unique.isComplete() && unique.records() >= CONVINCING_RECORDS_MIN);
         }
         return isFirstChoice
                 && unique.isComplete()
                 && unique.records() > 1
                 && name.equals(sample.columns().get(0))
-                && allMatch(WORD, sample, name);
+                && allMatch(WORD, sample, name)
+                // In a file without a header, the name is the first value.
+                && (isNamed(LABEL, name)
+                        || values(sample, name).noneMatch(value -> shape(value).equals(shape(name))));
+    }
+
+    private static String shape(String word) {
+        return word.replaceAll("\\p{Lu}+", "A").replaceAll("\\p{Ll}+", "a").replaceAll("\\d+", "0");
     }
 
     /** Single columns, and then the first columns together with the partition, a period or another id. */

@@ -10,13 +10,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Decides what a change of the input means for a run, and how long the run watches for one. */
 final class InputWatch {
-    /** For an input that was written after the run had started. Its writer may be between two parts. */
-    private static final long ACTIVE_WATCH_MS = 10_000;
+    /** How long a writer that seems active must have paused. A small build ends before its next step. */
+    private static final long QUIET_MS = 10_000;
 
-    /** For a recent input that is malformed or too small. A build can fail faster than a writer appends. */
-    private static final long REFUSED_WATCH_MS = 3_000;
-
-    private static final long RECENT_MS = 60_000;
     private static final long POLL_MS = 250;
 
     private final RunConsole terminal;
@@ -25,6 +21,7 @@ final class InputWatch {
     private boolean isStrict;
     private @Nullable InputVersion version;
     private long sinceMs;
+    private long sinceWallMs;
 
     /** @param isStrict false if a change that did not fail the build causes only a warning */
     InputWatch(boolean isStrict, RunConsole terminal, Clock clock) {
@@ -38,6 +35,7 @@ final class InputWatch {
     void watch(@Nullable InputVersion current) {
         version = current;
         sinceMs = clock.nowMs();
+        sinceWallMs = clock.wallMs();
     }
 
     void refuseChanges() {
@@ -56,7 +54,7 @@ final class InputWatch {
 
     /** Call this after the last read. Returns false after a warning. */
     boolean checkUnchanged() throws IOException, StoppedException {
-        Optional<String> change = findChange(0);
+        Optional<String> change = findChange(false);
         report(change);
         return change.isEmpty();
     }
@@ -70,7 +68,11 @@ final class InputWatch {
         }
         Optional<String> cause = version != null && isStrict ? version.findUnfinishedCopy() : Optional.empty();
         if (cause.isEmpty()) {
-            cause = findChange(kind == LoadFailure.Kind.USAGE ? 0 : REFUSED_WATCH_MS);
+            cause = findChange(kind != LoadFailure.Kind.USAGE);
+        }
+        if (cause.isPresent() && kind == LoadFailure.Kind.TOO_SMALL) {
+            // A load has started, but its result is known.
+            throw new LoadFailure(LoadFailure.Kind.INPUT_CHANGED, cause.get());
         }
         if (cause.isPresent()) {
             throw new InputChangedException(cause.get());
@@ -84,13 +86,15 @@ final class InputWatch {
         problem.ifPresent(terminal::warn);
     }
 
-    private Optional<String> findChange(long recentWatchMs) throws IOException, StoppedException {
+    private Optional<String> findChange(boolean isRejected) throws IOException, StoppedException {
         InputVersion first = version;
         if (first == null) {
             return Optional.empty();
         }
-        long ageMs = startWallMs - first.changedAtMs();
-        long endMs = sinceMs + (!isStrict || ageMs > RECENT_MS ? 0 : ageMs < 0 ? ACTIVE_WATCH_MS : recentWatchMs);
+        // Files that were all written at once, before the run, show no writer that takes its time.
+        long quietMs =
+                isRejected || first.changedAtMs() > startWallMs ? QUIET_MS : Math.min(QUIET_MS, 2 * first.writingMs());
+        long endMs = isStrict ? sinceMs + quietMs - Math.max(0, sinceWallMs - first.changedAtMs()) : sinceMs;
         Optional<String> change = first.findChange();
         if (change.isEmpty() && clock.nowMs() < endMs) {
             terminal.say("the input was written just now: checking that its writer has finished");

@@ -67,6 +67,8 @@ final class FirstLoadTest {
                         "Country,Year,People\n"
                                 + lines(60, i -> "C" + i / 30 + "," + (1990 + i % 30) + "," + (5000 + i)),
                         "Country,Year +unique"),
+                List.of("a.csv", "LHR,London\nCDG,Paris\nJFK,New York\n", "no column is evidently"),
+                List.of("a.csv", "order_no,customer_id\n1,7\n2,8\n", "order_no +unique"),
                 List.of("a.csv", "depth,mass\n1.5,300\n2.5,412\n", "no column is evidently"),
                 List.of("a.csv", "id,v\n" + lines(40_001, i -> i % 40_000 + ",text"), "id +repeats in record 40001"),
                 List.of("a.csv", "id,v\n" + lines(30, i -> i + ",1") + ",1\n", "line 32: has no key"),

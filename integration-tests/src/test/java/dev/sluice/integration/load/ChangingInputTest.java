@@ -2,6 +2,7 @@ package dev.sluice.integration.load;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import dev.sluice.bulkload.input.testing.ExportWriter;
@@ -10,6 +11,7 @@ import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileTime;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -18,6 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** B.36: a replace serves one whole export, or exits with 5. */
 @Tag("long")
@@ -29,6 +32,7 @@ final class ChangingInputTest extends LoadCommandFixture {
         load(with(REPLACE, export("mon", ExportWriter.ROWS))).exits(0);
         long seed = Long.getLong("sluice.seeds.first", 0);
         Random random = new Random(seed);
+        clockRate = 5;
         for (int round = 0; round < Effort.count(15, 300); round++) {
             ExportWriter writer = ExportWriter.values()[round % ExportWriter.values().length];
             Path place = Files.createDirectory(directory.resolve("round" + round));
@@ -126,6 +130,26 @@ final class ChangingInputTest extends LoadCommandFixture {
         assertThat(run.json().path("input_missing").asBoolean()).isTrue();
         assertThat(load(export("a", 1), "--hash-key=wrong").exits(1).json().has("input_missing"))
                 .isFalse();
+    }
+
+    /** A rejection by the size guard, and parts of different ages, both make the load watch for the next part. */
+    @ParameterizedTest
+    @ValueSource(strings = {"--min-size=90", "--force"})
+    void aSlowCopyIsNoticedBetweenTwoParts(String guard) throws Exception {
+        Path input = ExportWriter.writeMonday(directory);
+        load(with(REPLACE, export("old", 100))).exits(0);
+        if (guard.equals("--force")) {
+            FileTime first = Files.getLastModifiedTime(input);
+            await().until(() ->
+                    Files.getLastModifiedTime(Files.writeString(input.resolve("part-5.csv"), "hash_key,value\n"))
+                                    .toMillis()
+                            > first.toMillis() + 2_000);
+        }
+        clockRate = 0;
+        CompletableFuture<Run> run = loadUntil("its writer has finished", input.toString(), "--mode=replace", guard);
+        Files.createFile(input.resolve("part-6.csv"));
+        run.join().exits(5);
+        assertRows("old", 100);
     }
 
     private String servedDay() {

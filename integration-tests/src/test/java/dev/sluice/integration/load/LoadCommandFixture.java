@@ -64,7 +64,7 @@ abstract class LoadCommandFixture {
     Duration clockAhead = Duration.ZERO;
 
     /** How fast the time passes in which the command watches a recent input. */
-    int clockRate = 10;
+    int clockRate = 25;
 
     private StringWriter backgroundErr = new StringWriter();
 

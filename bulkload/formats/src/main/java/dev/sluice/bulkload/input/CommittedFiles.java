@@ -168,7 +168,7 @@ final class CommittedFiles {
     static String describeUnfinished(Path entry) {
         return ControlCharacters.escape(entry
                 + ": shows that the job that writes this input is running or has failed: wait for the job or rerun it; if the other files are complete, delete "
-                + name(entry));
+                + entry);
     }
 
     private void skipHidden(Path entry) throws IOException {

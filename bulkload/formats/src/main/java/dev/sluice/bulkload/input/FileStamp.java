@@ -34,7 +34,11 @@ record FileStamp(Path path, boolean isDirectory, Map<String, Object> attributes)
 
     /** 0 in a store. */
     long changedAtMs() {
-        return attributes.get("ctime") instanceof FileTime time ? time.toMillis() : 0;
+        return changedAt().toMillis();
+    }
+
+    FileTime changedAt() {
+        return attributes.get("ctime") instanceof FileTime time ? time : FileTime.fromMillis(0);
     }
 
     /**

@@ -23,7 +23,7 @@ final class InputNames {
 
     /** Temporary files, of rsync and AzCopy among others. The one group that matches is the final name. */
     private static final Pattern COPY = Pattern.compile(
-            "\\.([^._].*)\\.(?!backup|schema|sha[0-9]{3}|md5sum)(?:\\p{Alnum}{6}|tmp|part|partial)|\\.azDownload-.{36}-(.+)|(.+)\\._COPYING_|"
+            "\\.([^._].*)\\.(?![0-9]+$|backup|schema|sha[0-9]{3}|md5sum)(?:\\p{Alnum}{6}|tmp|part|partial)|\\.azDownload-.{36}-(.+)|(.+)\\._COPYING_|"
                     + DOWNLOAD);
 
     /** Where rsync keeps files with --delay-updates, and by convention with --partial-dir. */
@@ -59,6 +59,11 @@ final class InputNames {
     /** Whether a hidden entry may change although the export has finished. */
     static boolean isBookkeeping(Path entry) {
         return isMetadata(entry) || NOTES.matcher(name(entry)).matches();
+    }
+
+    /** Whether a directory has the name that a build gives its own, which {@code --temp} may put inside the input. */
+    static boolean isOfBuild(Path directory) {
+        return name(directory).matches("sluice-(load|build)-.*[0-9].*");
     }
 
     /** Whether the entry exists only until its job has finished. */

@@ -19,6 +19,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,7 +61,7 @@ public final class InputVersion {
                     .toList();
             if (omitted.isEmpty()) {
                 wildcards.add(wildcard);
-                addEntries(wildcard.directory(), wildcard::matches);
+                addEntries(wildcard.directory(), wildcard::concerns);
             } else if (wildcard.hasMissed(omitted) && !isOutput(omitted.get(0))) {
                 knownChange = describe(omitted.get(0), "added");
             }
@@ -89,7 +91,7 @@ public final class InputVersion {
                         && this.inputs.equals(inputs)
                         && inputs.stream().allMatch(Files::isReadable));
         for (ShellWildcard wildcard : watched) {
-            addEntries(wildcard.directory(), wildcard::matches);
+            addEntries(wildcard.directory(), wildcard::concerns);
         }
     }
 
@@ -111,22 +113,33 @@ public final class InputVersion {
 
     /** The Unix time of the last change of a local file; 0 if there is none. */
     public long changedAtMs() {
+        return changeTimesMs().max().orElse(0);
+    }
+
+    /** The time between the last changes of the oldest and of the newest local file. */
+    public long writingMs() {
+        return changedAtMs() - changeTimesMs().min().orElse(0);
+    }
+
+    private LongStream changeTimesMs() {
         return stamps.values().stream()
                 .filter(stamp -> lacksData || !isMarker(stamp))
                 .mapToLong(FileStamp::changedAtMs)
-                .max()
-                .orElse(0);
+                .filter(ms -> ms > 0);
     }
 
-    /** Describes the temporary file of a copy, unless a later copy has written its target. */
+    /** Describes the directory of a running job, or the temporary file of a copy unless a later copy has written its target. */
     public Optional<String> findUnfinishedCopy() {
         for (FileStamp stamp : stamps.values()) {
+            if (stamp.isDirectory() && InputNames.isUnfinished(stamp.path())) {
+                return Optional.of(CommittedFiles.describeUnfinished(stamp.path()));
+            }
             Path target = stamp.isDirectory()
                     ? null
                     : InputNames.findTargetOfCopy(stamp.path()).orElse(null);
             if (target != null && (InputNames.hasDataExtension(target) || kinds.contains(InputNames.kind(target)))) {
                 FileStamp copied = stamps.get(target.toString());
-                if (copied == null || copied.changedAtMs() < stamp.changedAtMs()) {
+                if (copied == null || copied.changedAt().compareTo(stamp.changedAt()) < 0) {
                     return Optional.of(CommittedFiles.describeUnfinished(stamp.path()));
                 }
             }
@@ -169,9 +182,9 @@ public final class InputVersion {
                 + "), so the input may be incomplete. Run again when the export has finished";
     }
 
-    /** An empty file such as {@code DONE}. With the name of a data file, it is the start of the next part. */
+    /** An empty file such as {@code DONE}, or a directory. With the name of a data file or a partition, an empty entry is the start of the next part. */
     private boolean isMarker(FileStamp stamp) {
-        return !stamp.isDirectory()
+        return !(stamp.isDirectory() && StoreFileSystem.isPartitionName(InputNames.name(stamp.path())))
                 && stamp.size() == 0
                 && !InputNames.isSignOfJob(stamp.path())
                 && !kinds.contains(InputNames.kind(
@@ -179,15 +192,18 @@ public final class InputVersion {
     }
 
     private boolean isOutput(Path file) throws IOException {
-        return output.isPresent()
-                && FileFaults.exists(output.get())
-                && FileFaults.exists(file)
-                && Files.isSameFile(file, output.get());
+        for (Path own : Stream.concat(output.stream(), Stream.of(Path.of("/dev/stdout"), Path.of("/dev/stderr")))
+                .toList()) {
+            if (Files.exists(own) && FileFaults.exists(file) && Files.isSameFile(file, own)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private void add(Path path, Predicate<Path> wanted) throws IOException {
         FileStamp stamp = FileStamp.of(path).orElse(null);
-        if (stamp == null) {
+        if (stamp == null || (stamp.isDirectory() && InputNames.isOfBuild(path) && !inputs.contains(path))) {
             return;
         }
         stamps.put(path.toString(), stamp);

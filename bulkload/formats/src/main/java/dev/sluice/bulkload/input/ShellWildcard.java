@@ -43,6 +43,13 @@ record ShellWildcard(Path directory, String kind, String prefix) {
                 && !InputNames.isHidden(entry);
     }
 
+    /** Also true for the directory of a job that would add matches. */
+    boolean concerns(Path entry) {
+        return matches(entry)
+                || entry.endsWith("_temporary")
+                || (InputNames.isHidden(entry) && InputNames.isUnfinished(entry));
+    }
+
     /** Whether these matches appeared after the start of this process. Otherwise the user has left them out on purpose. */
     boolean hasMissed(List<Path> matches) throws IOException {
         long startMs = ManagementFactory.getRuntimeMXBean().getStartTime();

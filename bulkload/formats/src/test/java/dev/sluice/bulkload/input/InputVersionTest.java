@@ -56,6 +56,7 @@ final class InputVersionTest {
         ".tmp8f3k, x, true",
         ".staging/job/next, x, true",
         "_load.out, x, false",
+        "tmp/sluice-load-17/run, x, false",
         "_manifest.json, x, false",
         "_temporary/0/task, '', true",
         "_started_17, '', true",
@@ -98,6 +99,7 @@ final class InputVersionTest {
         ".part-5.csv.crc, false",
         ".part-1.csv.backup, false",
         ".env.sample, false",
+        ".old.csv.202401, false",
         "part-5.csv.20270102, false"
     })
     void aStalledCopyShowsInItsTemporaryFile(String name, boolean isUnfinished) throws IOException {
@@ -134,6 +136,14 @@ final class InputVersionTest {
         InputVersion chosen = versionOf(parts);
         Inputs.write(directory, next, "longer");
         assertThat(chosen.findChange()).as("left out on purpose").isEmpty();
+    }
+
+    @Test
+    void aWildcardDoesNotHideARunningJob() throws IOException {
+        Files.createDirectories(directory.resolve("_temporary/0"));
+        assertThat(versionOf(Inputs.write(directory, "a.csv", "x"), Inputs.write(directory, "b.csv", "x"))
+                        .findUnfinishedCopy())
+                .isPresent();
     }
 
     @Test
