@@ -167,6 +167,7 @@ prepare_programs() {
 # The parts of a soak, each with the patterns of its test classes. A class belongs to the first part that matches it.
 soak_parts=(
   'simulation SimulationTest'
+  'attack PartitionAttackTest'
   'newer-data NewerDataTest'
   'model ModelTest'
   'histories ShortHistoriesTest'

@@ -171,13 +171,12 @@ final class Invariants implements ObservedEngines.Observer {
         cluster.world().count("committed");
         cluster.copies().requireEnough(replica, decree);
         ReplicaView view = replica.view();
-        for (var member : view.configuration().secondaries()) {
-            SimulatedNode other = cluster.node(member);
+        for (SimulatedNode other : cluster.nodes()) {
             Replica copy = other.find(gpid);
-            // A replica that has restarted is no longer a secondary of this ballot.
+            // The leader may have added a secondary of which the primary has not heard yet.
             boolean sameGroup = copy != null
                     && copy.view().role() == RoleName.SECONDARY
-                    && copy.view().ballot().equals(view.ballot());
+                    && !copy.view().ballot().isOlderThan(view.ballot());
             if (copy != null && sameGroup && copy.preparedDecree() < decree) {
                 throw new AssertionError("CommittedIsOnEveryMember: " + gpid + " decree " + decree + " is committed on "
                         + node + ", and " + other + " has only " + copy.preparedDecree());

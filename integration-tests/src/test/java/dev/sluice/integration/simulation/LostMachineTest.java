@@ -5,9 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.rpc.testing.SimulatedNetwork;
+import dev.sluice.replica.driver.Replica;
+import dev.sluice.replica.engine.testing.InMemoryEngineFactory;
 import dev.sluice.replica.mutation.Change.RowChange;
 import dev.sluice.testing.Effort;
 import dev.sluice.wire.bulkload.LoadMode;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -158,6 +162,25 @@ final class LostMachineTest {
                         .anyMatch(node -> PrimaryIsolation.servingPrimary(node, FIRST) != null));
 
         assertThat(PrimaryIsolation.servingPrimary(sick, FIRST)).isNull();
+    }
+
+    @Test
+    void aFormerMemberWhoseCorruptCopyWasReplacedDoesNotTakeOver() throws IOException {
+        ThreeMachines three = new ThreeMachines(7);
+        SimulatedNode sick = three.cluster.node(three.operator.primary());
+        SimulatedNode emptied = three.others(sick).get(0);
+        three.others(sick).get(1).kill();
+        three.within(FAILOVER_MS_MAX, "writes", three::acceptsWrites);
+        three.cluster.network().firewall(emptied.address(), sick.address());
+        Replica corrupt = three.scenario.replica(emptied.address(), FIRST);
+        InMemoryEngineFactory.corrupt(emptied.machine().disk(), Path.of("/data/" + FIRST + "/engine"));
+        Objects.requireNonNull(emptied.machine().process()).execute(corrupt::requestScrub);
+        three.scenario.await("a new copy", () -> emptied.find(FIRST) != null && emptied.find(FIRST) != corrupt);
+
+        sick.kill();
+        three.scenario.run(FAILOVER_MS_MAX);
+
+        assertThat(three.findServing(FIRST)).isEmpty();
     }
 
     @Test

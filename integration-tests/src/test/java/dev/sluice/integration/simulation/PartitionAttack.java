@@ -40,6 +40,7 @@ final class PartitionAttack {
         ISOLATION,
         PAUSE,
         CRASH,
+        CRASH_IN_BROADCAST,
         CRASH_OF_ALL,
         LOST_LOG_TAIL,
         HUNG_DISK,
@@ -77,7 +78,7 @@ final class PartitionAttack {
         kinds.subList(chance.between(1, 3), kinds.size()).clear();
         // Every seed needs a way to make logs diverge, and a way to change the primary.
         kinds.add(anyOf(List.of(Kind.ONE_LINK, Kind.ALL_PEERS, Kind.FROM_PEERS)));
-        kinds.add(anyOf(List.of(Kind.CRASH, Kind.ISOLATION, Kind.HANDOVER)));
+        kinds.add(anyOf(List.of(Kind.CRASH_IN_BROADCAST, Kind.CRASH_IN_BROADCAST, Kind.ISOLATION, Kind.HANDOVER)));
     }
 
     /** Ends with the repair of all faults. */
@@ -118,10 +119,17 @@ final class PartitionAttack {
             if (delaysNews && !partition.equals(earlier) && chance.nextBoolean()) {
                 // The last primary keeps its lease, and acts on the old configuration.
                 world.logEvent("the news is late at " + earlier.primary());
-                world.time()
-                        .schedule(
-                                chance.between(10, 700),
-                                block(cluster.metaAddresses(), List.of(Objects.requireNonNull(earlier.primary()))));
+                List<HostPort> primary = List.of(Objects.requireNonNull(earlier.primary()));
+                long lateMs = chance.between(10, 1_000);
+                world.time().schedule(lateMs, block(cluster.metaAddresses(), primary));
+                if (chance.nextBoolean()) {
+                    List<HostPort> promoted = partition.configuration().members().stream()
+                            .filter(member ->
+                                    !earlier.configuration().hasMember(member) || member.equals(partition.primary()))
+                            .toList();
+                    world.time().schedule(lateMs, block(primary, promoted));
+                    world.time().schedule(lateMs, block(promoted, primary));
+                }
             }
         }
     }
@@ -187,6 +195,14 @@ final class PartitionAttack {
                 yield process::resume;
             }
             case CRASH -> crash(node, logFsync);
+            case CRASH_IN_BROADCAST -> {
+                active.add(new Fault("the lost broadcast", endOfFault(), block(self, List.of(anyOf(peers)))));
+                for (int writes = chance.between(1, 6); writes > 0; writes--) {
+                    visit();
+                }
+                follow(chance.between(5, 20), () -> false);
+                yield crash(node, logFsync);
+            }
             case CRASH_OF_ALL -> {
                 peers.forEach(peer -> active.add(new Fault(
                         kind + " at " + cluster.node(peer), endOfFault(), crash(cluster.node(peer), logFsync))));

@@ -15,7 +15,7 @@ import java.util.List;
  *
  * <p>An atomic operation is evaluated once, after all earlier mutations are applied. Later writes wait and are batched with it.
  *
- * <p>A mutation is committed once every member has it, and every learner reported as caught up: such a learner may already have been
+ * <p>A commit needs the minimum of members, all of them, and every learner reported as caught up: such a learner may already have been
  * promoted without this primary knowing.
  *
  * <p>With fewer than the minimum of members, the primary commits none of its own proposals, not even the no-op. To serve reads it must

@@ -102,6 +102,43 @@ final class CatchUpTest extends ScriptedGroup {
     }
 
     @Test
+    void whatACheckpointErasesMustBeAcknowledgedAgain() {
+        ballot(2, a, b).learner(d).tell(a, d);
+        a.to(b).hold();
+        Request write = a.write("x");
+        a.to(d).hold();
+        d.suffer("failure");
+        pass(300);
+        assertThat(a.reportsCaughtUp(d)).isFalse();
+
+        a.to(b).release();
+        assertThat(write.reply).isNull();
+
+        a.to(d).release();
+        assertThat(write.reply).isEqualTo(ErrorCode.ERR_OK);
+        assertThat(d.logged()).containsExactly("x");
+    }
+
+    @Test
+    void onlyACaughtUpLearnerNeedsACheckpointWithEveryCommittedWrite() {
+        ballot(2, a, b).learner(d).tell(a, d);
+        a.write("x");
+        assertThat(d.rows()).isEmpty();
+        assertThat(a.oldestCheckpointFor(d)).isEqualTo(2);
+        assertThat(a.oldestCheckpointFor(c)).isEqualTo(1);
+    }
+
+    @Test
+    void aCaughtUpLearnerThatKeepsAskingButLogsNothingIsReported() {
+        ballot(2, a, b).learner(d).tell(a, d);
+        d.disk.hold();
+        a.write("x");
+        pass(4_500);
+        assertThat(d.learnedBy).hasSizeGreaterThan(2);
+        assertThat(a.reported.unreachable()).containsExactly(d.address);
+    }
+
+    @Test
     void aLateAcknowledgmentDoesNotCountForALearnerThatHasStartedOver() {
         d.to(a).hold();
         ballot(2, a, b).learner(d).tell(a, d);

@@ -282,6 +282,12 @@ abstract class ScriptedGroup {
             return wasToldToServe && role.status().serving();
         }
 
+        /** The decree of the oldest checkpoint that may replace the learner's data. */
+        long oldestCheckpointFor(Replica learner) {
+            return role.oldestCheckpointFor(
+                    new CatchUpRequest(learner.address, reportedBallot, 1, 1, learner.engine.size(), true, 0));
+        }
+
         boolean reportsCaughtUp(Replica learner) {
             return reported.learners().stream()
                     .anyMatch(each -> each.node().equals(learner.address) && each.caughtUp());
