@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.sluice.common.config.ConfigException;
 import dev.sluice.shell.fileset.FilesetCommand;
 import java.io.BufferedReader;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
@@ -74,11 +75,11 @@ final class SluiceTest {
     }
 
     @Test
-    void theCauseIsNotHiddenByHelp() {
+    void theCauseIsNotHiddenByHelp() throws IOException {
         CommandLine fileset = new CommandLine(new FilesetCommand())
                 .setErr(new PrintWriter(errors, true))
                 .setParameterExceptionHandler((wrongUse, given) -> Sluice.reportUsageError(wrongUse));
-        String input = directory.resolve("rows.xml").toString();
+        String input = Files.createFile(directory.resolve("rows.xml")).toString();
 
         assertThat(fileset.execute("build", input, "--root=" + directory, "--app=a", "-p=1"))
                 .isEqualTo(2);

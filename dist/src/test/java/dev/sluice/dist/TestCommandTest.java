@@ -221,7 +221,7 @@ class TestCommandTest {
         Result result = run(PASSED, 0, "--soak=model,extended");
 
         assertThat(result.mavenArguments())
-                .contains("-Dtest=ModelTest,!SimulationTest,!NewerDataTest")
+                .contains("-Dtest=ModelTest,!SimulationTest,!PartitionAttackTest,!NewerDataTest")
                 .containsSequence("-Dsluice.effort=extended", "-Dgroups=extended")
                 .doesNotContain("-Dgroups=long");
         assertThat(result.lastLine()).isEqualTo("2 passed, 0 failed, 0 skipped");

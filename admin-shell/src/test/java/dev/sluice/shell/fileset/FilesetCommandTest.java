@@ -577,7 +577,7 @@ class FilesetCommandTest {
         assertThat(build(input("rows.xml", ""))).isEqualTo(2);
         assertThat(err.toString()).contains("rows.xml: cannot infer the format from the file name");
         assertThat(build(directory.resolve("missing.csv").toString())).isEqualTo(1);
-        assertThat(err.toString()).contains("missing.csv: not a file");
+        assertThat(err.toString()).contains("missing.csv: no such file or directory");
         assertThat(build(rows, "--memory=many")).isEqualTo(2);
         assertThat(build(rows, "--memory=1k")).isEqualTo(2);
         assertThat(err.toString()).contains("--memory: 1.0 KiB, expected 160.0 MiB or more");

@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -33,8 +34,9 @@ final class ChangingInputTest extends LoadCommandFixture {
         long seed = Long.getLong("sluice.seeds.first", 0);
         Random random = new Random(seed);
         clockRate = 5;
+        List<ExportWriter> writers = List.of(ExportWriter.values());
         for (int round = 0; round < Effort.count(15, 300); round++) {
-            ExportWriter writer = ExportWriter.values()[round % ExportWriter.values().length];
+            ExportWriter writer = writers.get(round % writers.size());
             Path place = Files.createDirectory(directory.resolve("round" + round));
             Path input = ExportWriter.writeMonday(place);
             String before = servedDay();
