@@ -188,7 +188,8 @@ soak_parts=(
 soak_part_names=(extended calm-nights "${soak_parts[@]%% *}" mutants)
 soak_options=(-Dsluice.effort=soak -Djunit.jupiter.execution.timeout.default=3h)
 
-# What the part `mutants` mutates: a package below dev.sluice, or only the classes listed after it.
+# What the part `mutants` mutates: a package below dev.sluice, or only the classes listed after it. "!" omits a class.
+# If an entry lists a test, the package's other tests do not run.
 mutated_packages=(
   # Commits, elections and removals
   replica.replication
@@ -198,18 +199,19 @@ mutated_packages=(
   bulkload.load.group
   bulkload.load.member
   # Download slots
-  'bulkload.transfer TransferSlots'
+  'bulkload.transfer TransferSlots TransferSlotsTest'
   'replica.load SlotRequest'
-  # Kept writes
-  replica.history
+  # Kept writes. The omitted classes call RocksDB, where a mutant can crash the JVM.
+  'replica.history !AscendingSeeker !HistoryCursor !HistoryStore'
   'bulkload.load KeepFrom KeepWrites LoadOrder'
-  'meta.load WriteRequirements'
+  'meta.load ExportComparison ServedData WriteRequirements'
+  'meta.admin ReplacementLoss'
   'meta.state RestoredWrites'
-  'replica.engine PublishedState'
+  'replica.engine PublishedState PublishedStateTest'
   # The deletion of replicas, generations, logs, app checkpoints and meta images
   'meta.node DiscardRules'
   'replica.driver Timelines'
-  'replica.lifecycle ReplicaDirectoryTrash TrashSpace'
+  'replica.lifecycle ReplicaDirectoryTrash ReplicaRemover TrashSpace'
   'replica.upkeep GenerationRetention'
   'replica.storage Flusher'
   'meta.checkpoint Retention'
@@ -351,7 +353,7 @@ run_quick_tests() {
 # Mutates an entry of $mutated_packages, and runs only that package's tests. The other arguments go to Maven. The package counts as
 # one test in $results.
 mutate_package() {
-  local name classes class directory modules globs='' reports package
+  local name classes class directory modules globs='' omitted='' tests='' glob reports package
   read -r name classes <<<"$1"
   package=dev.sluice.$name
   reports=$home/target/mutants/$name
@@ -360,8 +362,13 @@ mutate_package() {
   done
   [ -n "$directory" ] || die "cannot mutate $package: no such package; expected a name such as replica.history or replica.history.KeepRule"
   for class in $classes; do
-    [ -f "$directory/src/main/java/${package//.//}/$class.java" ] || die "cannot mutate $package.$class: no such class"
-    globs+="${globs:+,}$package.$class,$package.$class\$*"
+    if [[ $class == *Test ]]; then
+      tests+=${tests:+,}$package.$class
+      continue
+    fi
+    [ -f "$directory/src/main/java/${package//.//}/${class#!}.java" ] || die "cannot mutate $package.$class: no such class"
+    glob="$package.${class#!},$package.${class#!}\$*"
+    if [[ $class == '!'* ]]; then omitted+=,$glob; else globs+=${globs:+,}$glob; fi
   done
   select_modules "${directory#"$home"/}"
   rm -rf "$reports"
@@ -369,8 +376,8 @@ mutate_package() {
   say "mutating $1"
   # A star matches dots too, so the subpackages are excluded.
   if ! maven -Pquick,mutants -pl "$modules" -am process-test-classes "-DreportsDirectory=$reports" \
-    "-DtargetClasses=${globs:-$package.*}" "-DexcludedClasses=$package.*.*" \
-    "-DtargetTests=$package.*" "-DexcludedTestClasses=$package.*.*" "${@:2}" >"$reports/maven.log" 2>&1; then
+    "-DtargetClasses=${globs:-$package.*}" "-DexcludedClasses=$package.*.*$omitted" \
+    "-DtargetTests=${tests:-$package.*}" "-DexcludedTestClasses=$package.*.*" "${@:2}" >"$reports/maven.log" 2>&1; then
     tail -n 40 "$reports/maven.log"
     return 1
   fi
@@ -406,7 +413,7 @@ select_mutants() {
   local entry selected=$1
   [[ ${1##*.} != [[:upper:]]* ]] || selected="${1%.*} ${1##*.}"
   for entry in "${mutated_packages[@]}"; do
-    [ "${entry%% *}" != "$1" ] || selected=$entry
+    [[ ${entry%% *} != "$1" && $entry != "$selected ${1##*.}Test" ]] || selected=$entry
   done
   mutated_packages=("$selected")
 }

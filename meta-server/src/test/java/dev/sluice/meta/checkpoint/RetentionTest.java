@@ -2,10 +2,16 @@ package dev.sluice.meta.checkpoint;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.bulkload.load.LoadError;
 import dev.sluice.bulkload.load.LoadPlan;
 import dev.sluice.bulkload.load.LoadSource;
+import dev.sluice.bulkload.load.app.AppPhase;
+import dev.sluice.bulkload.load.app.LoadChange;
+import dev.sluice.common.ErrorCode;
+import dev.sluice.common.data.RestoreEnvs;
 import dev.sluice.meta.state.AppRecord.AppCreated;
 import dev.sluice.meta.state.AppRecord.AppDropped;
+import dev.sluice.meta.state.AppRecord.AppEnvsChanged;
 import dev.sluice.meta.state.Checkpoint;
 import dev.sluice.meta.state.CheckpointRecord.CheckpointEnded;
 import dev.sluice.meta.state.CheckpointRecord.CheckpointStarted;
@@ -13,17 +19,22 @@ import dev.sluice.meta.state.CheckpointRecord.CheckpointsMarkedForDeletion;
 import dev.sluice.meta.state.CheckpointRecord.ScheduleSet;
 import dev.sluice.meta.state.CheckpointRun;
 import dev.sluice.meta.state.ClusterRecord.FormatRaised;
+import dev.sluice.meta.state.LoadRecord.LoadChanged;
 import dev.sluice.meta.state.LoadRecord.LoadCleared;
 import dev.sluice.meta.state.LoadRecord.LoadStarted;
 import dev.sluice.meta.state.MetaRecord;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Schedule;
 import dev.sluice.meta.state.ScheduleBuilder;
+import dev.sluice.wire.bulkload.BulkLoadStatus;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Checkpoints 1 to 5, started at seconds 1 to 5. The third is manual, and the last one failed. */
 final class RetentionTest {
@@ -63,6 +74,7 @@ final class RetentionTest {
         assertThat(surplus(3, 0, 10_000)).isEmpty();
         assertThat(surplus(1, 0, 10_000)).containsExactly(2L, 1L);
         assertThat(surplus(1, 8_500, 10_000)).containsExactly(1L);
+        assertThat(surplus(1, 8_999, 10_000)).containsExactly(1L);
         assertThat(surplus(1, 1_000_000, 10_000)).isEmpty();
         assertThat(surplus(3, 1, Long.MAX_VALUE)).isEmpty();
     }
@@ -129,6 +141,7 @@ final class RetentionTest {
     void checkpointsOfARemovedScheduleAreUnmanaged() {
         assertThat(surplus(1, 0, 10_000)).containsExactly(2L, 1L);
         replay(new ScheduleSet(USERS, null));
+        assertThat(Retention.surplus(state, USERS, 10_000, Set.of())).isEmpty();
         assertThat(surplus(1, 0, 10_000)).isEmpty();
     }
 
@@ -143,5 +156,30 @@ final class RetentionTest {
     void checkpointsOfADroppedAppAreKept() {
         replay(new AppDropped(USERS, 9_000, 20_000));
         assertThat(surplus(1, 0, 10_000)).isEmpty();
+    }
+
+    /** S1.6: a failed restore may be retried. */
+    @ParameterizedTest
+    @CsvSource({"false, false, true", "true, false, false", "true, true, true"})
+    void aFailedRestoreKeepsItsCheckpointUntilItsAppIsDropped(boolean isRestore, boolean isDropped, boolean isDeleted) {
+        LoadSource source = new LoadSource("local", "/b", "1", "users");
+        AppPhase failed =
+                new AppPhase.Ended(BulkLoadStatus.BLS_FAILED, new LoadError(ErrorCode.ERR_FS_INTERNAL, ""), 0);
+        replay(
+                new AppEnvsChanged(COPY, new TreeMap<>(isRestore ? RestoreEnvs.CLOSED : Map.of()), List.of()),
+                new LoadStarted(new LoadPlan(90, COPY, source, 0, 0, "full", 1, 0, 0, null, null)),
+                new LoadChanged(COPY, 90, new LoadChange.Moved(failed)));
+        if (isDropped) {
+            replay(new AppDropped(COPY, 9_000, 20_000));
+        }
+
+        assertThat(surplus(1, 0, 10_000).contains(1L)).isEqualTo(isDeleted);
+    }
+
+    @Test
+    void aScheduleDeletesNothingInAnotherStore() {
+        replay(new ScheduleSet(USERS, new ScheduleBuilder().provider("s3").build()));
+
+        assertThat(Retention.surplus(state, USERS, 10_000, Set.of())).isEmpty();
     }
 }

@@ -11,6 +11,8 @@ import dev.sluice.meta.state.ClusterRecord.ClusterCreated;
 import dev.sluice.meta.state.FunctionLevel;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.NodeRecord.NodeRegistered;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -19,6 +21,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ImageStoreTest {
@@ -152,6 +155,110 @@ class ImageStoreTest {
 
         copy(image, other, image.digest());
         assertThat(other.read(other.newest().orElseThrow())).isEqualTo(state(9));
+    }
+
+    /** S2.10. */
+    @ParameterizedTest
+    @CsvSource({"truncated, true", "missing, true", "unreadable for now, false"})
+    void onlyAnImageThatIsLostForGoodIsDiscarded(String fault, boolean isDiscarded) throws IOException {
+        images.write(1, 5, state(1));
+        Image newest = images.write(1, 9, state(2));
+        AtomicInteger replacements = new AtomicInteger();
+        images.onDiscarded(replacements::incrementAndGet);
+        switch (fault) {
+            case "truncated" -> {
+                try (FileSystem.File file = disk.open(newest.path())) {
+                    file.truncate(100);
+                }
+            }
+            case "missing" -> disk.delete(newest.path());
+            default ->
+                disk.setFault((operation, path) -> {
+                    throw new IOException("too many open files");
+                });
+        }
+
+        for (int attempt = 0; attempt < 2; attempt++) {
+            assertThatThrownBy(() -> images.verify(newest)).isInstanceOf(IOException.class);
+        }
+
+        assertThat(indexes(images)).isEqualTo(isDiscarded ? List.of(5L) : List.of(9L, 5L));
+        assertThat(disk.exists(newest.path())).isEqualTo(!isDiscarded);
+        assertThat(replacements).hasValue(isDiscarded ? 1 : 0);
+    }
+
+    /** S2.8. */
+    @Test
+    void aRepeatedOrLateImageDisplacesNoNewerOne() throws IOException {
+        for (int index : new int[] {5, 9, 9, 3}) {
+            images.write(1, index, state(1));
+        }
+
+        assertThat(disk.list(images.directory())).containsExactly("image-5", "image-9");
+        assertThat(indexes(reopened(disk))).containsExactly(9L, 5L);
+    }
+
+    /** S2.6. */
+    @Test
+    void anInterruptedTransferIsRepeatedOrCleanedUp() throws IOException {
+        Image image = images.write(3, 50, state(9));
+        CrashableFileSystem otherDisk = new CrashableFileSystem();
+        ImageStore other = reopened(otherDisk);
+        for (int index : new int[] {40, 50, 60}) {
+            other.receive(index).append(images.readChunk(image, 0, 100));
+        }
+
+        other.write(3, 40, state(1));
+        copy(image, other, image.digest());
+        assertThat(otherDisk.list(DIRECTORY))
+                .as("the last transfer may still run")
+                .hasSize(3);
+        otherDisk.crash();
+
+        assertThat(indexes(reopened(otherDisk))).containsExactly(50L, 40L);
+        assertThat(otherDisk.list(DIRECTORY)).hasSize(2);
+    }
+
+    /** S2.5. */
+    @Test
+    void anImageOfAnotherIndexIsRefused() throws IOException {
+        Image image = images.write(3, 50, state(1));
+        try (ImageStore.Incoming copy = images.receive(60)) {
+            copy.append(images.readChunk(image, 0, (int) image.bytes()));
+
+            assertThatThrownBy(() -> copy.finish(60, image.digest())).isInstanceOf(IOException.class);
+        }
+    }
+
+    /** Ratis replaces the directory without an fsync, and then discards the journal. */
+    @Test
+    void anImageFromTheLeaderSurvivesPowerLoss() throws IOException {
+        Image image = images.write(3, 50, state(1));
+        ByteBuffer bytes = images.readChunk(image, 0, (int) image.bytes());
+        disk.deleteTree(DIRECTORY);
+        disk.syncDirectory(Path.of("/meta"));
+        disk.createDirectories(DIRECTORY);
+        try (FileSystem.File file = disk.create(image.path())) {
+            file.write(bytes, 0);
+        }
+
+        reopened(disk).sync();
+        disk.crash();
+
+        assertThat(reopened(disk).newest()).contains(image);
+    }
+
+    @Test
+    void aBackupRestoresTheStateAndDisplacesNoImage() throws IOException {
+        images.write(1, 5, state(1));
+        ByteArrayOutputStream backup = new ByteArrayOutputStream();
+
+        images.export(1, 9, state(3), backup);
+
+        assertThat(images.importFrom(new ByteArrayInputStream(backup.toByteArray()))
+                        .state())
+                .isEqualTo(state(3));
+        assertThat(disk.list(DIRECTORY)).containsExactly("image-5");
     }
 
     private void copy(Image image, ImageStore to, long digest) throws IOException {

@@ -12,7 +12,6 @@ import dev.sluice.common.data.ValueFormat;
 import dev.sluice.replica.engine.rocks.RocksEngineFactory;
 import dev.sluice.replica.history.RollbackCheck;
 import dev.sluice.replica.history.ServingPeriods;
-import dev.sluice.replica.history.WriteHistory;
 import dev.sluice.replica.history.WriteLedger;
 import dev.sluice.replica.mutation.Change.HistoryMark;
 import dev.sluice.replica.mutation.Change.Publish;
@@ -36,21 +35,6 @@ final class WriteHistoryTest {
     Path parent;
 
     @Test
-    void aPinStopsTrimsUntilItsPublishAndCannotPrecedeTheHistory() {
-        WriteHistory history = WriteHistory.NONE.after(START, 1_000);
-        assertThat(history.reaches(1_000)).isFalse();
-        assertThat(history.after(new HistoryMark(true, 0, 7, 1_000), 2_000).isPinnedFor(7))
-                .isFalse();
-
-        history = history.after(new HistoryMark(true, 9_000, 7, 2_000), 10_000);
-        assertThat(history.sinceMs()).isEqualTo(2_000);
-        assertThat(history.isPinnedFor(7)).isTrue();
-        assertThat(history.after(new Publish(7, LoadMode.MERGE, 1, ""), 11_000, 0, 0, 0)
-                        .pinLoadId())
-                .isZero();
-    }
-
-    @Test
     void aRollbackNeedsNoHistoryThatItsGenerationHas() {
         try (Partition partition = new Partition()) {
             partition.isUpgraded = true;
@@ -65,15 +49,6 @@ final class WriteHistoryTest {
             assertThat(RollbackCheck.of(partition.engine.status(), 0, 10).refusal())
                     .contains("reaches back only to");
         }
-    }
-
-    @Test
-    void theHistoryOfARestoredAppBeginsWithItsRestore() {
-        WriteHistory history = WriteHistory.NONE.after(new HistoryMark(true, 1_000, 0, 0), 5_000);
-        assertThat(history.sinceMs()).isEqualTo(1_000);
-        assertThat(history.after(new Publish(7, LoadMode.REPLACE, 1, "").asRestore(), 6_000, 0, 0, 7)
-                        .sinceMs())
-                .isEqualTo(6_000);
     }
 
     @Test

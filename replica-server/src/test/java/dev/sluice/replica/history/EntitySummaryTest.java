@@ -31,9 +31,12 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** B.30: a replay in rounds, which reads summaries, gives the same rows as one pass over the whole history. */
@@ -87,6 +90,86 @@ final class EntitySummaryTest {
         }
     }
 
+    @Test
+    @Tag("slow")
+    void slowClocksAndFullOutputsDoNotChangeTheResult() {
+        long first = Long.getLong("sluice.seeds.first", 0);
+        for (long seed = first; seed < first + Effort.seeds(1_500, 50_000); seed++) {
+            compareBriefRounds(seed);
+        }
+    }
+
+    @Test
+    void anExpireFromASlowClockReplacesASummarizedOne() {
+        compareBriefRounds(3_225);
+    }
+
+    @Test
+    void anExpiredRowStaysInTheSummaryWhileAnotherDependsOnIt() {
+        compareBriefRounds(3_015);
+    }
+
+    private static void compareBriefRounds(long seed) {
+        Run run = new Run(seed % 4 == 0 ? LoadMode.MERGE : LoadMode.REPLACE, seed);
+        run.nowMs += 30_000;
+        for (int round = 0; round < 8; round++) {
+            run.writeBriefly(round == 0);
+            run.replayRound(() -> 1);
+            assertThat(run.rowsWith(run.exported))
+                    .as("seed %d, round %d", seed, round)
+                    .isEqualTo(run.rowsWith(run.replayAll()));
+        }
+    }
+
+    /** Writes wait for the last round, however busy the entity was before. */
+    @ParameterizedTest
+    @CsvSource({"1, 60, 500", "1, 60, 900000", "30, 2, 900000"})
+    void theLastRoundReadsNoObsoleteFieldOrExpiry(int rounds, int secondsPerRound, long ttlMs) {
+        Run run = new Run(LoadMode.REPLACE, 0);
+        run.incoming.clear();
+        run.nowMs += 60_000;
+        for (int round = 0; round <= rounds; round++) {
+            run.segments.add(byKey());
+            for (int left = round < rounds ? secondsPerRound : 1; left > 0; left--) {
+                run.nowMs += 1_000;
+                byte[] field = Long.toString(run.nowMs).getBytes(UTF_8);
+                run.write(EntityOperations.of(EntityOperationType.SET_FIELDS, ENTITY, List.of(field, ENTITY)), 0);
+                run.write(
+                        EntityOperations.of(EntityOperationType.EXPIRE, ENTITY, List.of())
+                                .setNumber(run.nowMs + ttlMs),
+                        0);
+                if (ttlMs > 1_000) {
+                    run.write(EntityOperations.of(EntityOperationType.REMOVE_FIELDS, ENTITY, List.of(field)), 0);
+                }
+            }
+            run.historyReads = 0;
+            run.replayRound(() -> Integer.MAX_VALUE);
+        }
+
+        assertThat(run.historyReads).isLessThan(20);
+        assertThat(EntitySummary.read(StoredKey.of(ENTITY, new byte[0]), (from, end) -> first(run.summaries, from, end))
+                        .operations())
+                .hasSizeLessThan(10);
+        assertThat(run.replay.writeCount()).as("61 fields, and as many EXPIREs").isEqualTo(122);
+    }
+
+    /** B.20: a later load of mode {@code behind} needs the tombstone. The field's key lies between the tombstone and the markers. */
+    @ParameterizedTest
+    @EnumSource(names = {"MERGE", "REPLACE"})
+    void aPublishStoresTheTombstoneAndTheFieldsButNoMarker(LoadMode mode) {
+        Run run = new Run(mode, 0);
+        run.incoming.clear();
+        run.nowMs += 60_000;
+        run.segments.add(byKey());
+        run.write(EntityOperations.of(EntityOperationType.DELETE, ENTITY, List.of()), 0);
+        run.write(
+                EntityOperations.of(EntityOperationType.SET_FIELDS, ENTITY, List.of(new byte[] {-1, 'e', 'w'}, ENTITY)),
+                0);
+        run.write(EntityOperations.of(EntityOperationType.PERSIST, ENTITY, List.of()), 0);
+
+        assertThat(run.replayAll().values()).map(RowChange::deletesEntity).containsExactly(true, false);
+    }
+
     private static <V> NavigableMap<byte[], V> byKey() {
         return new TreeMap<>(Arrays::compareUnsigned);
     }
@@ -115,6 +198,7 @@ final class EntitySummaryTest {
         private final int deletePercent;
         private long nowMs = START_MS;
         private long sequence;
+        private long historyReads;
 
         Run(LoadMode mode, long seed) {
             random = new SplittableRandom(seed);
@@ -153,14 +237,28 @@ final class EntitySummaryTest {
             for (int left = random.nextInt(mayLoad || random.nextInt(5) == 0 ? 250 : 5); left > 0; left--) {
                 nowMs += random.nextInt(random.nextBoolean() ? 2 : 1_500);
                 if (mayLoad && random.nextInt(10) == 0) {
-                    apply(served.keySet().stream()
-                            .map(key -> new RowChange(key, null))
-                            .toList());
+                    removeServedRows();
                     apply(random.nextBoolean() ? List.of() : List.of(loadedRow(field())));
                 }
                 // After a failover, the primary's clock may be behind.
                 write(operation(), random.nextInt(40) == 0 ? 3_000 : 0);
             }
+        }
+
+        /** A few writes, with frequent failovers and, before the first round, frequent loads without the entity. */
+        void writeBriefly(boolean mayLoad) {
+            segments.add(byKey());
+            for (int left = random.nextInt(mayLoad ? 12 : 4); left > 0; left--) {
+                nowMs += random.nextInt(1_500);
+                write(operation(), random.nextInt(3) == 0 ? random.nextInt(4_000) : 0);
+                if (mayLoad && random.nextInt(3) == 0) {
+                    removeServedRows();
+                }
+            }
+        }
+
+        void removeServedRows() {
+            apply(served.keySet().stream().map(key -> new RowChange(key, null)).toList());
         }
 
         void write(EntityOperation operation, long clockLagMs) {
@@ -205,10 +303,15 @@ final class EntitySummaryTest {
 
         /** The output is sometimes full in the middle of the entity. */
         void replayRound() {
+            replayRound(() -> random.nextBoolean() ? random.nextInt(1, 9) : Integer.MAX_VALUE);
+        }
+
+        void replayRound(IntSupplier capacity) {
+            NavigableMap<byte[], RowChange> ofRound = byKey();
             for (byte[] next = {}; next != null; ) {
                 List<RowChange> changes = new ArrayList<>();
                 List<RowChange> added = new ArrayList<>();
-                int changesMax = random.nextBoolean() ? random.nextInt(1, 9) : Integer.MAX_VALUE;
+                int changesMax = capacity.getAsInt();
                 int afterDecree = segments.size() - 1;
                 WriteReplay.Round round = new WriteReplay.Round(
                         afterDecree,
@@ -219,6 +322,9 @@ final class EntitySummaryTest {
                         added::add);
                 next = replay.run(round, next, change -> changes.size() < changesMax && changes.add(change));
                 changes.forEach(row -> exported.put(row.key(), row));
+                assertThat(changes)
+                        .as("a round changes each key once")
+                        .allMatch(row -> ofRound.put(row.key(), row) == null);
                 added.forEach(row -> summaries.put(row.key(), row));
             }
         }
@@ -234,6 +340,7 @@ final class EntitySummaryTest {
 
         private WriteReplay.Entries entries(int roundAfterDecree) {
             return (from, end, afterDecree) -> {
+                historyReads++;
                 RecordedWrite least = null;
                 for (int decree = segments.size(); decree > afterDecree; decree--) {
                     RecordedWrite found = first(segments.get(decree - 1), from, least == null ? end : least.key());

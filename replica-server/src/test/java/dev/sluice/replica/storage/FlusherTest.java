@@ -22,7 +22,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class FlusherTest {
     private static final Path DIRECTORY = Path.of("/replica");
@@ -181,6 +185,130 @@ final class FlusherTest {
         }
     }
 
+    /** B.34: after a crash, the log is the only copy of the writes that were not flushed. Every mutation has a segment of its own. */
+    @ParameterizedTest
+    @CsvSource({"5, 99, false, 6", "5, 3, false, 3", "0, 99, false, 1", "5, 99, true, 1"})
+    void theLogKeepsWhatARestartOrALearnerNeeds(long applied, long learnerAt, boolean flushFails, long firstKept) {
+        InMemoryEngineFactory engines = new InMemoryEngineFactory(files, path -> List.of());
+        try (Engine engine = engines.open(DIRECTORY.resolve("engine"));
+                MutationLog log = openSmallLog()) {
+            Flusher flusher = flusher(log, 0, () -> learnerAt);
+            Change rows = new Change.Rows(List.of(new Change.RowChange(new byte[SEGMENT_BYTES], null)));
+            LongStream.rangeClosed(1, 9)
+                    .forEach(decree -> append(log, new Mutation(decree, new Ballot(1), decree, rows)));
+            LongStream.rangeClosed(1, applied).forEach(decree -> engine.writer().apply(decree, List.of()));
+            engines.setCrashPoint(step -> {
+                if (flushFails) {
+                    throw new EngineException("the disk is busy");
+                }
+            });
+
+            flusher.flushSoon(9);
+            flusher.onTick(engine);
+            time.runDue();
+
+            assertThat(log.firstDecree()).isEqualTo(firstKept);
+            assertThat(durable).isEqualTo(flushFails ? List.of() : List.of(applied));
+        }
+    }
+
+    /** S4.10. One flush has happened before. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            # unflushed MiB | requested in ms | waited ms | flushes
+            0               |                 | 100000    | false
+            63              |                 | 99999     | false
+            1               |                 | 100000    | true
+            64              |                 | 0         | true
+            1               | 500             | 499       | false
+            1               | 500             | 500       | true
+            """)
+    void aFlushIsDueBySizeByAgeOrOnRequest(
+            long mebibytes, @Nullable Long requestedInMs, long waitedMs, boolean flushes) {
+        try (Engine engine = openEngine();
+                MutationLog log = openSmallLog()) {
+            Flusher flusher = flusher(log, RESERVE_BYTES, () -> Long.MAX_VALUE);
+            time.advance(1_000);
+            flusher.onReplayed(1 << 20);
+            flusher.flush(engine);
+            flusher.onReplayed(mebibytes << 20);
+            if (requestedInMs != null) {
+                flusher.flushAfter(requestedInMs, 1);
+            }
+
+            time.advance(waitedMs);
+            flusher.onTick(engine);
+
+            assertThat(flusher.isBusy()).isEqualTo(flushes);
+            assertThat(flusher.unflushedBytes()).isEqualTo(mebibytes << 20);
+        }
+    }
+
+    @Test
+    void aReplacedOrClosedEngineNeedsNoSpaceAndReportsNoLateFlush() {
+        try (Engine engine = openEngine();
+                MutationLog log = openSmallLog()) {
+            Flusher flusher = flusher(log, RESERVE_BYTES, () -> Long.MAX_VALUE);
+            flusher.onAppended(mebibyte(1));
+            flusher.onInstalled(0);
+            assertThat(flusher.unflushedBytes()).isZero();
+
+            flusher.onAppended(mebibyte(1));
+            flusher.flush(engine);
+            time.step();
+            assertThat(flusher.stop()).isDone();
+            time.runDue();
+
+            assertThat(flusher.unflushedBytes()).isZero();
+            assertThat(durable).isEmpty();
+        }
+    }
+
+    @Test
+    void aFailingFlushIsRetriedOnceASecondAndNotAfterTheStop() {
+        AtomicInteger attempts = new AtomicInteger();
+        InMemoryEngineFactory engines = new InMemoryEngineFactory(files, path -> List.of());
+        try (Engine engine = engines.open(DIRECTORY.resolve("engine"));
+                MutationLog log = openSmallLog()) {
+            engines.setCrashPoint(step -> {
+                throw new EngineException("attempt " + attempts.incrementAndGet());
+            });
+            Flusher flusher = flusher(log, RESERVE_BYTES, () -> Long.MAX_VALUE);
+            flusher.onReplayed(ReplicaSettings.DEFAULT.flushBytes());
+            for (int tick = 0; tick < 20; tick++) {
+                flusher.onTick(engine);
+                time.advance(100);
+            }
+            assertThat(attempts).hasValue(2);
+
+            flusher.onTick(engine);
+            time.pause(5_000); // the disk hangs
+            flusher.onTick(engine);
+            assertThat(time.pending()).as("flushes in progress").isOne();
+
+            assertThat(flusher.stop()).isNotDone();
+            time.runDue();
+            assertThat(attempts).hasValue(2);
+        }
+    }
+
+    @Test
+    void theLimitForALearnerCountsOnlyTheWritesSinceItFellBehind() {
+        try (Engine engine = openEngine();
+                MutationLog log = openSmallLog()) {
+            Flusher flusher = flusher(log, 0, () -> 100);
+            while (log.lastDecree() < 150) {
+                appendMiB(flusher, log, engine, log.lastDecree());
+            }
+
+            assertThat(log.firstDecree()).isBetween(90L, 100L);
+        }
+    }
+
+    private Engine openEngine() {
+        return new InMemoryEngineFactory(files, path -> List.of()).open(DIRECTORY.resolve("engine"));
+    }
+
     private MutationLog openSmallLog() {
         return SegmentedMutationLog.open(
                 files, DIRECTORY.resolve("log"), LogOptions.DEFAULT.withSegmentBytesMax(SEGMENT_BYTES), Runnable::run);
@@ -221,8 +349,7 @@ final class FlusherTest {
                 neededFrom);
     }
 
-    private long appendMiB(Flusher flusher, MutationLog log, Engine engine, long last) {
-        Mutation mutation = new Mutation(last + 1, new Ballot(1), last + 1, new Change.Nothing());
+    private static void append(MutationLog log, Mutation mutation) {
         log.append(List.of(mutation), false, new MutationLog.Completion() {
             @Override
             public void onWritten() {}
@@ -232,6 +359,10 @@ final class FlusherTest {
                 throw error;
             }
         });
+    }
+
+    private long appendMiB(Flusher flusher, MutationLog log, Engine engine, long last) {
+        append(log, new Mutation(last + 1, new Ballot(1), last + 1, new Change.Nothing()));
         engine.writer().apply(last + 1, List.of());
         flusher.onAppended(mebibyte(last + 1));
         flusher.flushSoon(last + 1);

@@ -5,13 +5,20 @@ import static dev.sluice.replica.driver.OneNode.SELF;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.common.Gpid;
+import dev.sluice.common.file.testing.CrashableFileSystem;
+import dev.sluice.common.time.testing.VirtualTime;
 import dev.sluice.replica.driver.OneNode;
 import dev.sluice.replica.engine.Engine;
+import dev.sluice.replica.engine.testing.InMemoryEngineFactory;
 import dev.sluice.replica.history.GenerationInfo;
 import dev.sluice.replica.mutation.Change.Publish;
+import dev.sluice.replica.node.AgreedClock;
 import dev.sluice.replica.storage.ReplicaDirectory;
+import dev.sluice.replica.storage.ReplicaSettings;
 import dev.sluice.wire.bulkload.LoadMode;
+import dev.sluice.wire.internal.BeatReply;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -134,6 +141,73 @@ class GenerationRetentionTest {
 
         node.time.advance(10_000);
         assertThat(generations(node)).hasSize(1);
+    }
+
+    /** B.19. Load 3 has reloaded the export of load 2. */
+    @Test
+    void aReloadDoesNotDisplaceTheTargetOfARollback() {
+        ThreeLoads loads = new ThreeLoads();
+        loads.renewals = Map.of(2L, 3L);
+
+        assertThat(loads.keptAfter(5)).containsExactly(1L, 3L);
+    }
+
+    @Test
+    void noRollbackIsPromisedAGenerationWhoseDropHasBegun() {
+        ThreeLoads loads = new ThreeLoads();
+        loads.keptAfter(1);
+
+        loads.retention.onTick(loads.engine, Map.of(), Map.of());
+        loads.time.pause(2_000);
+        loads.retention.onTick(loads.engine, Map.of(GenerationRetention.COUNT_ENV, "2"), Map.of());
+
+        assertThat(List.of(0L, 1L, 2L, 3L))
+                .filteredOn(loads.retention::isDropping)
+                .containsExactly(0L, 1L);
+    }
+
+    @Test
+    void theRetentionRestartsWhenAllClocksGoBack() {
+        ThreeLoads loads = new ThreeLoads();
+        loads.keptAfter(5);
+        loads.time.stepWallClock(-DAY_MS);
+
+        assertThat(loads.keptAfter(10)).containsExactly(2L, 3L);
+        assertThat(loads.keptAfter(1)).containsExactly(3L);
+    }
+
+    /** Generations 0 to 3, on a server that keeps one for 10 s. The app's env is invalid, and so does not count. */
+    private static final class ThreeLoads {
+        final VirtualTime time = new VirtualTime();
+        final CrashableFileSystem files = new CrashableFileSystem();
+        final AgreedClock clock = new AgreedClock(time);
+        final Engine engine = new InMemoryEngineFactory(files, path -> List.of()).open(Path.of("/engine"));
+        final GenerationRetention retention = new GenerationRetention(
+                P,
+                time,
+                clock,
+                time::execute,
+                new MaintenanceProgress(files, Path.of("/upkeep.json")),
+                new ReplicaSettings.Retention(1, 10_000));
+        Map<Long, Long> renewals = Map.of();
+
+        ThreeLoads() {
+            for (long load = 1; load <= 3; load++) {
+                engine.writer().publish(load, new Publish(load, LoadMode.REPLACE, load, "digest"), List.of());
+            }
+            engine.maintenance().flush();
+        }
+
+        List<Long> keptAfter(int seconds) {
+            for (int second = 0; second < seconds; second++) {
+                clock.onHeartbeatReply(new BeatReply().setWallMs(time.wallMs()).setLeaderClockConfirmed(true), 5_000);
+                retention.onTick(engine, Map.of(GenerationRetention.COUNT_ENV, "-1"), renewals);
+                time.advance(1_000);
+            }
+            return engine.status().generations().stream()
+                    .map(GenerationInfo::id)
+                    .toList();
+        }
     }
 
     private static void publish(OneNode node, Publish publish) {

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.bulkload.store.StorePolicy;
 import dev.sluice.bulkload.transfer.TransferSlots.Ticket;
+import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.time.testing.VirtualTime;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -251,8 +253,10 @@ class TransferSlotsTest {
         acquireFor(slots, 1, 1);
         acquireFor(slots, 2, 1);
         pass(slots, 100 * StorePolicy.STALL_MS);
-
         assertThat(granted).containsExactly("1.0");
+
+        pass(slots, 1_000 * StorePolicy.STALL_MS);
+        assertThat(granted).as("no throttle explains that long a silence").containsExactly("1.0", "2.0");
     }
 
     @Test
@@ -343,5 +347,88 @@ class TransferSlotsTest {
         pass(slots, StorePolicy.STALL_MS);
 
         assertThat(granted).containsExactly("1.0");
+    }
+
+    /** B.4. */
+    @Test
+    void aDownloadThatResumesMovesNoBytesUntilASlotIsFree() throws StoppedException {
+        TransferSlots slots = new TransferSlots(1, throttle, time, (stop, ms) -> {
+            time.advance(ms);
+            assertThat(time.nowMs()).as("it waits forever").isLessThan(60_000);
+        });
+        acquireFor(slots, 1, 1);
+        acquireFor(slots, 2, 1);
+        pass(slots, StorePolicy.STALL_MS);
+
+        ticket("1.0").pass(new StopSignal());
+
+        assertThat(ticket("2.0").idleMs()).isGreaterThanOrEqualTo(StorePolicy.STALL_MS);
+        assertThat(granted).containsExactly("1.0", "2.0");
+    }
+
+    /** B.4. */
+    @Test
+    void theSlotOfAHungDiskGoesToTheNextReplicaAndIsNotUsedTwice() {
+        TransferSlots slots = slots(2);
+        acquireFor(slots, 1, 4);
+        acquireFor(slots, 2, 1);
+
+        slots.reclaim("1.0"::equals);
+        assertThat(granted).containsExactly("1.0", "1.1", "1.2");
+
+        ticket("1.0").onProgress();
+        assertThat(ticket("1.0").isResuming()).isTrue();
+        assertThat(ticket("1.0").isGranted()).isTrue();
+        assertThat(slots.inUse()).isEqualTo(slots.limit());
+        assertThat(slots.countOf(1)).isEqualTo(4);
+    }
+
+    @Test
+    void lateProgressOfAnAbandonedDownloadTakesNoSlot() {
+        TransferSlots slots = slots(1);
+        acquire(slots, "a");
+        pass(slots, StorePolicy.STALL_MS);
+        ticket("a").close();
+
+        ticket("a").onProgress();
+
+        assertThat(slots.inUse()).isZero();
+    }
+
+    @Test
+    void aStalledDownloadMayFinishUnderALimitOfZero() {
+        TransferSlots slots = slots(2);
+        acquire(slots, "a", "b", "c");
+        pass(slots, StorePolicy.STALL_MS);
+        slots.setLimit(0);
+
+        ticket("a").onProgress();
+
+        assertThat(ticket("a").isResuming()).isFalse();
+        assertThat(slots.isBlocked(ticket("c"), StorePolicy.STALL_MS)).isFalse();
+    }
+
+    /** B.4. */
+    @Test
+    void aDownloadThatWaitedLongIsNotTakenForStalled() {
+        TransferSlots slots = slots(0);
+        acquireFor(slots, 1, 1);
+        acquireFor(slots, 2, 1);
+        pass(slots, 2 * StorePolicy.STALL_MS);
+
+        slots.setLimit(1);
+        pass(slots, 1_000);
+
+        assertThat(granted).containsExactly("1.0");
+    }
+
+    @Test
+    void anUrgentLoadDoesNotWaitForAHungDownloadToYield() {
+        TransferSlots slots = slots(1);
+        acquire(slots, "hung");
+        tickets.put("active", slots.acquire(2, "active", 0, false, () -> {}, () -> release("active")));
+        pass(slots, StorePolicy.STALL_MS);
+
+        assertThat(slots.acquire(3, "urgent", 9, () -> {}).isGranted()).isTrue();
     }
 }

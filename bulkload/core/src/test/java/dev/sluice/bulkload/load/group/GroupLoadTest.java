@@ -12,6 +12,7 @@ import dev.sluice.bulkload.load.member.MemberReport;
 import dev.sluice.bulkload.load.member.MemberState;
 import dev.sluice.bulkload.load.member.NodeDelayReasons;
 import dev.sluice.bulkload.load.member.StagingInProgress;
+import dev.sluice.bulkload.transfer.DownloadSource;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
 import dev.sluice.wire.internal.LoadGoal;
@@ -124,6 +125,102 @@ class GroupLoadTest {
 
         assertThat(Files.readString(Path.of("src/main/java/dev/sluice/bulkload/load/group/package-info.java")))
                 .contains(table);
+    }
+
+    /** B.1, B.10: a new primary may have inherited the publish, and the files of another load are no substitute. */
+    @ParameterizedTest
+    @CsvSource({"true, true, 5, true", "true, false, 5, false", "false, false, 5, false", "true, true, 4, false"})
+    void onlyAServingPrimaryWhoseMembersHaveThisLoadPublishes(
+            boolean isPrimary, boolean isServing, long loadOfN2, boolean proposed) {
+        GroupView view = new GroupView(N1, isPrimary, isServing, List.of(N2, N3), List.of(), 2, false, 0, 0);
+
+        GroupStep step = heard(STAGED, MemberState.foundStaged(loadOfN2, TOTALS, true), STAGED)
+                .onOrder(order(LoadGoal.PUBLISH, true), view);
+
+        assertThat(proposes(step)).isEqualTo(proposed);
+        assertThat(step.effects().stream().anyMatch(GroupEffect.SendOrder.class::isInstance))
+                .isEqualTo(isPrimary);
+        assertThat(heard(STAGED, MemberState.foundStaged(loadOfN2, TOTALS, true), STAGED)
+                        .hasReachedGoal(N2))
+                .isEqualTo(loadOfN2 == 5);
+    }
+
+    @Test
+    void aMemberThatLeftAndReturnedIsAskedAgain() {
+        GroupView withoutN3 = new GroupView(N1, true, true, List.of(N2), List.of(), 2, false, 0, 0);
+        GroupLoad staged = heard(STAGED, STAGED, STAGED);
+
+        GroupStep returned = staged.onViewChanged(withoutN3).next().onViewChanged(view(2, 0));
+
+        assertThat(returned.effects())
+                .containsExactly(new GroupEffect.SendOrder(N3, staged.order(), DownloadSource.STORE));
+        assertThat(List.of(returned.next(), staged.onBallot()))
+                .noneMatch(group -> proposes(group.onOrder(order(LoadGoal.PUBLISH, true), view(2, 0))));
+    }
+
+    /** B.2. */
+    @Test
+    void theOrderIsRepeatedUntilEveryMemberHasPublished() {
+        MemberState published = new InactiveMemberState.Published(5, 1, 0, TOTALS, false);
+        GroupView view = view(2, 5);
+        GroupLoad group = heard(published, published, STAGED)
+                .onOrder(order(LoadGoal.PUBLISH, true), view)
+                .next();
+
+        assertThat(group.onTime(view).effects())
+                .contains(new GroupEffect.SendOrder(N3, group.order(), DownloadSource.STORE));
+        assertThat(group.onReport(N3, report(published), view)
+                        .next()
+                        .onTime(view)
+                        .effects())
+                .isEmpty();
+    }
+
+    @Test
+    void aHungPreparationDelaysThePublishForHalfAMinute() {
+        GroupLoad group =
+                heard(STAGED, STAGED, STAGED).onPreparing(5, view(2, 0).nowMs() - 30_000);
+
+        assertThat(proposes(group.onOrder(order(LoadGoal.PUBLISH, true), view(2, 0))))
+                .isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, true, 5, true", "false, true, 5, false", "true, false, 5, false", "true, true, 4, false"})
+    void onlyAPrimaryDropsAMemberAndOnlyForThisLoad(
+            boolean isPrimary, boolean isMember, long failedLoad, boolean isDropped) {
+        LoadError error = new LoadError(ErrorCode.ERR_DISK_INSUFFICIENT, "disk full");
+        GroupLoad group = heard(
+                STAGED, STAGED, new InactiveMemberState.Failed(LoadOrder.cleanUp(failedLoad), 1, TOTALS, error, true));
+        GroupView view = new GroupView(
+                N1, isPrimary, isPrimary, isMember ? List.of(N2, N3) : List.of(N2), List.of(), 2, false, 0, 0);
+
+        assertThat(group.canDropMember(N3, view)).isEqualTo(isDropped);
+    }
+
+    @Test
+    void withRelayingOnlyOneMemberReadsTheStore() {
+        GroupView relayed = new GroupView(N1, true, true, List.of(N2, N3), List.of(), 2, true, 0, 0);
+
+        assertThat(heard(STAGED, STAGED, STAGED)
+                        .onViewChanged(relayed)
+                        .next()
+                        .sentOrders()
+                        .values())
+                .map(GroupEffect.SendOrder::place)
+                .containsOnlyOnce(DownloadSource.STORE);
+    }
+
+    /** The group was ordered to download, and n1, n2 and n3 have reported these states. */
+    private static GroupLoad heard(MemberState... states) {
+        GroupLoad group = GroupLoad.BEGIN
+                .onOrder(order(LoadGoal.DOWNLOAD, true), view(2, 0))
+                .next();
+        for (int i = 0; i < states.length; i++) {
+            group = group.onReport(List.of(N1, N2, N3).get(i), report(states[i]), view(2, 0))
+                    .next();
+        }
+        return group;
     }
 
     /** The group from the perspective of n1. */

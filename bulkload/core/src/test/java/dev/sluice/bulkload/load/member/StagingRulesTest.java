@@ -1,8 +1,11 @@
 package dev.sluice.bulkload.load.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import dev.sluice.bulkload.fileset.Layer;
 import dev.sluice.bulkload.fileset.Manifest;
+import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.fileset.SstFileName;
 import dev.sluice.bulkload.load.KeepFrom;
@@ -10,6 +13,7 @@ import dev.sluice.bulkload.load.LoadOrder;
 import dev.sluice.common.HostPort;
 import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.internal.LoadGoal;
+import java.util.Collections;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.stream.IntStream;
@@ -70,6 +74,64 @@ class StagingRulesTest {
 
         assertThat(rules.isMd5Later()).isEqualTo(later);
         assertThat(rules.comparesMd5ForAll()).isEqualTo(here);
+    }
+
+    /** B.31: the deletion markers of a set's layers must not hide rows of the app, but its deletes must. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            # set      | layers | mode    | quota | merged | repacked | keeps tombstones | cached | patched
+            checkpoint | 2      | MERGE   | false | true   | true     | false            | false  | false
+            checkpoint | 2      | REPLACE | false | false  | false    | true             | false  | false
+            checkpoint | 2      | REPLACE | true  | false  | true     | true             | false  | false
+            deletes    | 1      | MERGE   | true  | false  | false    | true             | false  | false
+            deletes    | 2      | MERGE   | false | true   | true     | true             | false  | false
+            changes    | 1      | REPLACE | true  | false  | false    | true             | true   | false
+            changes    | 2      | REPLACE | false | false  | true     | true             | true   | true
+            changes    | 2      | MERGE   | false | true   | true     | false            | false  | false
+            """)
+    void layersChangeNoRowOutsideTheirSet(
+            String set,
+            int layers,
+            LoadMode mode,
+            boolean hasQuota,
+            boolean merged,
+            boolean repacked,
+            boolean keepsTombstones,
+            boolean cached,
+            boolean patched) {
+        Manifest plain = Manifest.ofLayers(
+                manifest(layers, false).files(), Collections.nCopies(layers, new Layer(1, 10, List.of())), 1);
+        Manifest manifest = switch (set) {
+            case "deletes" -> plain.withDeletes(1, 1);
+            case "changes" -> plain.asChangesOnly();
+            default -> plain.withTombstones(1, 1);
+        };
+        StagingRules rules = new StagingRules(order(mode, "full", null), false, FILES_MAX, hasQuota);
+
+        assertThat(catchThrowable(() -> rules.requireNoMerge(manifest)) instanceof SourceException)
+                .isEqualTo(merged);
+        assertThat(manifest)
+                .extracting(rules::isRepacked, rules::keepsTombstones, rules::isCached, rules::isPatched)
+                .containsExactly(repacked, keepsTombstones, cached, patched);
+        assertThat(rules.replacesCache()).isEqualTo(mode == LoadMode.REPLACE);
+    }
+
+    /** B.15. */
+    @Test
+    void repackingLeavesFewerFilesThanTheLimit() {
+        Manifest manifest = new Manifest(IntStream.range(0, 200)
+                .mapToObj(i -> new SstFile(new SstFileName(i + ".sst"), 8 << 20, "0".repeat(32)))
+                .toList());
+        StagingRules rules = new StagingRules(order(LoadMode.MERGE, "full", null), false, FILES_MAX, false);
+
+        assertThat(manifest.totalBytes() / rules.repackedBytes(manifest)).isBetween(1L, FILES_MAX - 1L);
+    }
+
+    /** B.13. */
+    @Test
+    void aDamagedSetIsNotBlamedOnTheNode() {
+        assertThat(StagingRules.isOfNode(SourceException.damaged("0.sst", "unsorted keys")))
+                .isFalse();
     }
 
     private static LoadOrder order(LoadMode mode, String checks, @Nullable HostPort verifier) {
