@@ -38,7 +38,7 @@ final class ReplacementLossTest {
             3 restore@1 guarded | 0          | false   | 11 replace               | true
             9 replace@8 A       | 7          | false   | 11 replace@6 A           | true
             """)
-    void theNewAppMustHaveEveryClientWrite(String old, long lastWrite, boolean isGuarded, String next, boolean loses) {
+    void theNewAppMustHaveEveryClientWrite(String old, int lastWrite, boolean isGuarded, String next, boolean loses) {
         ReplacementLoss loss = replacement(old, 10, next);
 
         assertThat(loss.find(writes(lastWrite, isGuarded)).stream())
@@ -109,7 +109,7 @@ final class ReplacementLossTest {
 
     @ParameterizedTest
     @CsvSource({"1, false, 8, false", "3, false, 8, true", "1, true, 8, true", "3, false, 7, false"})
-    void aCheckpointOfAnotherAppHasNoneOfTheWrites(int owner, boolean isInherited, long hour, boolean isRefused) {
+    void aCheckpointOfAnotherAppHasNoneOfTheWrites(int owner, boolean isInherited, int hour, boolean isRefused) {
         Checkpoint made = new Checkpoint(
                 1, "local", "/b", "a", AppStory.at(hour), AppStory.at(9), false, false, null, isInherited, null);
         ServedData old = story.play(1, 1, "");
@@ -147,7 +147,7 @@ final class ReplacementLossTest {
         return ReplacementLoss.of(story.state(), app, replaced, AppStory.NOW_MS);
     }
 
-    private static LastWrites writes(long lastHour, boolean isGuarded) {
+    private static LastWrites writes(int lastHour, boolean isGuarded) {
         return new LastWrites(AppStory.NOW_MS, AppStory.at(lastHour), isGuarded, List.of());
     }
 }
