@@ -886,11 +886,19 @@ public final class StoredData {
         expected.remove("lone");
         int secondary = REPLICAS.indexOf(
                 Wire.find(client.admin().queryConfig("lone").getPartitions().get(0).getSecondaries().get(0)).orElseThrow());
-        processes.killReplicaServer(secondary);
+        // A restart would end its eligibility.
+        signal("STOP", secondary);
         await("a lone primary", () -> client.admin().queryConfig("lone").getPartitions().get(0).getSecondaries().isEmpty());
         client.admin().dropApp("lone", DECADES_SECONDS);
-        processes.startReplicaServer(secondary);
+        signal("CONT", secondary);
         Readiness.await(client, REPLICAS.size(), PATIENCE_MS);
+    }
+
+    private void signal(String name, int server) throws Exception {
+        String command = "kill -" + name + " " + processes.replicaServerPid(server);
+        if (new ProcessBuilder("sh", "-c", command).inheritIO().start().waitFor() != 0) {
+            throw new IllegalStateException(command + " failed");
+        }
     }
 
     private void failOnMissingFile() throws Exception {

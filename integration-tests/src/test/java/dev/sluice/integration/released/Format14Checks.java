@@ -17,10 +17,14 @@ final class Format14Checks {
                         && partition.eligibility().replicas().size() == 1);
     }
 
-    static void assertAll(SluiceClient client) {
+    static void assertAll(SluiceClient client, boolean wasKilled) {
         assertThat(client.admin().queryBulkLoad("faulted").reasons())
                 .anyMatch(reason -> "MISSING".equals(reason.getStoreFault()));
         StoredDataTest.recall(client.admin(), "lone");
-        StoredDataTest.assertRows(client, "lone", Map.of("both\t", "copies"));
+        if (wasKilled) {
+            Format7Checks.acceptOnlyCopy(client);
+        }
+        client.admin().awaitHealthy("lone", (int) StoredDataTest.PATIENCE.toMillis());
+        assertThat(StoredDataTest.rows(client, "lone")).isEqualTo(Map.of("both\t", "copies"));
     }
 }

@@ -101,17 +101,21 @@ final class Format7Checks {
 
         recall(admin, "drained");
         if (lacksProof) {
-            OpenShell shell = new OpenShell(client);
-            assertThat(shell.run("", "ls -d").output()).contains("no second copy confirms it");
-            String gpid = admin.app("drained").getAppId() + ".0";
-            OpenShell.Result accepted =
-                    shell.run("", "propose -g " + gpid + " -p ASSIGN_PRIMARY -t " + DRAINING + " -n " + DRAINING);
-            assertThat(accepted.code()).as("%s", accepted.output()).isZero();
+            acceptOnlyCopy(client);
         }
 
         await().atMost(PATIENCE)
                 .until(() -> admin.placement().drains().values().stream().allMatch(drain -> drain.isComplete()));
         assertThat(rows(client, "drained")).isEqualTo(Map.of("only\t", "copy"));
+    }
+
+    /** Runs the command that the shell suggests for a partition whose only member has a copy of a killed server's data. */
+    static void acceptOnlyCopy(SluiceClient client) {
+        OpenShell shell = new OpenShell(client);
+        String status = await().atMost(PATIENCE)
+                .until(() -> shell.run("", "ls -d").output(), text -> text.contains("no second copy confirms it"));
+        OpenShell.Result accepted = shell.run("", status.replaceFirst("(?s).*'(propose [^']*)'.*", "$1"));
+        assertThat(accepted.code()).as("%s", accepted.output()).isZero();
     }
 
     private void assertLoadHistory() {

@@ -258,7 +258,7 @@ final class StoredDataTest {
                 Format13Checks.assertAll(directory, client);
             }
             if (uses.test(14)) {
-                Format14Checks.assertAll(client);
+                Format14Checks.assertAll(client, archive.endsWith("killed.tar.xz"));
             }
         }
     }
