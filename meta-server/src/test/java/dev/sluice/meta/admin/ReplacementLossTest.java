@@ -76,6 +76,8 @@ final class ReplacementLossTest {
             8 merge, 9 merge@6                 | 11 replace@7                 | true
             11 replace                         | 13 replace@12                | false
             11 merge                           | 13 replace@12                | true
+            11 merge@9                         | 13 replace                   | true
+            9 replace@8 A                      | 11 replace A                 | false
             9 merge@8 M                        | 11 replace@7, 12 merge@8 M   | false
             9 merge@8 M                        | 11 replace@7, 12 merge@8 N   | true
             3 restore@1 A                      | 11 replace@8 A               | true

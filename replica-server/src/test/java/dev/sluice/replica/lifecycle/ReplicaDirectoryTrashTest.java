@@ -13,6 +13,7 @@ import dev.sluice.common.rpc.Wire;
 import dev.sluice.replica.driver.OneNode;
 import dev.sluice.wire.internal.AppDescription;
 import dev.sluice.wire.internal.PartitionDirective;
+import dev.sluice.wire.internal.ReplicaRole;
 import dev.sluice.wire.internal.WireTimeline;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -159,14 +160,7 @@ class ReplicaDirectoryTrashTest {
         assertThat(node.put(P, new byte[] {0, 1, 1}, new byte[12])).isEqualTo(ErrorCode.ERR_OK);
         Path path = node.replica(P).path();
         if (isDamaged) {
-            node.files.setFault((operation, file) -> {
-                if (file.startsWith(path.resolve("log"))) {
-                    throw new IOException("bad sector");
-                }
-            });
-            node.restart(false, false, DISK1);
-            assertThat(node.replicas.find(P)).isNull();
-            node.files.setFault((operation, file) -> {});
+            restartWithDamagedLog(node);
         }
 
         node.replicas.onDirective(directive(ballot, timeline).setGiveUp(true));
@@ -243,16 +237,21 @@ class ReplicaDirectoryTrashTest {
                 .containsExactly("notes.1" + suffix);
     }
 
-    @Test
-    void aReplicaThatIsAssignedAgainDuringItsRemovalStartsOver() throws IOException {
+    @ParameterizedTest
+    @CsvSource({"false", "true"})
+    void aReplicaThatIsAssignedAgainDuringItsRemovalStartsOver(boolean isDamaged) throws IOException {
         OneNode node = new OneNode(DISK1);
         node.sendDirective(P, 1, SELF, List.of());
+        if (isDamaged) {
+            restartWithDamagedLog(node);
+        }
 
         node.replicas.onDirective(directive(2, 0).setGiveUp(true));
         node.sendDirective(P, 3, OneNode.OTHER, List.of(), SELF);
 
         assertThat(node.replicas.trash().copies()).hasSize(1);
         assertThat(node.files.exists(node.replica(P).path())).isTrue();
+        assertThat(node.report(P).getRole()).isEqualTo(ReplicaRole.LEARNER);
     }
 
     @Test
@@ -262,6 +261,18 @@ class ReplicaDirectoryTrashTest {
         node.removeReplica(P, 2);
 
         assertThat(node.removed).containsExactly(P, P);
+    }
+
+    private static void restartWithDamagedLog(OneNode node) throws IOException {
+        Path log = node.replica(P).path().resolve("log");
+        node.files.setFault((operation, file) -> {
+            if (file.startsWith(log)) {
+                throw new IOException("bad sector");
+            }
+        });
+        node.restart(false, false, DISK1);
+        assertThat(node.replicas.find(P)).isNull();
+        node.files.setFault((operation, file) -> {});
     }
 
     private static PartitionDirective directive(long ballot, long timeline) {

@@ -89,7 +89,7 @@ final class MemberStoriesTest {
             DOWNLOAD, slot, bad file, PUBLISH, timer         | Waiting 5, RequestSlot
             restart with a part, logged, PUBLISH             | Waiting 5, RequestSlot
             DOWNLOAD, slot, bad file, CLEAN_UP, timer        | CleaningUp 5
-            staged, CLEAN_UP 0, DOWNLOAD 4, deleted          | Idle 0
+            staged, CLEAN_UP, DOWNLOAD 4, deleted            | Idle 5
             """)
     void everyAttemptHoldsASlotUntilItsOwnDownloadEnds(String events, String outcome) {
         assertThat(story.play(events).outcome()).isEqualTo(outcome);
