@@ -104,6 +104,29 @@ final class EntitySummaryTest {
         compareBriefRounds(3_225);
     }
 
+    /** Each EXPIRE gets its own round. The second passes before the third, and the clock of the first was ahead of both. */
+    @Test
+    void theLastExpireStaysInTheSummaryAlthoughItsClockWasBehind() {
+        Run run = new Run(LoadMode.REPLACE, 0);
+        run.incoming.clear();
+        run.nowMs += 60_000;
+        for (long[] aheadAndTtlMs : new long[][] {{20_000, 900_000}, {0, 1_000}, {0, 500_000}}) {
+            run.nowMs += 5_000;
+            run.segments.add(byKey());
+            run.write(EntityOperations.of(EntityOperationType.SET_FIELDS, ENTITY, List.of(ENTITY, ENTITY)), 0);
+            run.write(
+                    EntityOperations.of(EntityOperationType.EXPIRE, ENTITY, List.of())
+                            .setNumber(run.nowMs + aheadAndTtlMs[1]),
+                    -aheadAndTtlMs[0]);
+            run.write(EntityOperations.of(EntityOperationType.REMOVE_FIELDS, ENTITY, List.of(ENTITY)), 0);
+            run.replayRound();
+        }
+
+        assertThat(EntitySummary.read(StoredKey.of(ENTITY, new byte[0]), (from, end) -> first(run.summaries, from, end))
+                        .operations())
+                .anyMatch(operation -> operation.write().timeMs() == run.nowMs);
+    }
+
     @Test
     void anExpiredRowStaysInTheSummaryWhileAnotherDependsOnIt() {
         compareBriefRounds(3_015);
