@@ -14,6 +14,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.core.importer.Location;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
+import com.tngtech.archunit.junit.CacheMode;
 import com.tngtech.archunit.lang.ArchRule;
 import dev.sluice.bulkload.build.RowFormat;
 import dev.sluice.bulkload.input.RowReaders;
@@ -26,7 +27,11 @@ import java.util.Random;
 import java.util.Set;
 
 /** Enforces the allowed dependencies between modules and packages, and keeps the pure state machines free of side effects. */
-@AnalyzeClasses(packages = "dev.sluice", importOptions = ArchitectureTest.MainClasses.class)
+@AnalyzeClasses(
+        packages = "dev.sluice",
+        importOptions = ArchitectureTest.MainClasses.class,
+        // The imported classes fill half of the heap, which later tests in this JVM need.
+        cacheMode = CacheMode.PER_CLASS)
 final class ArchitectureTest {
     private static final String[] PURE_CORES = {
         "dev.sluice.bulkload.load..",
