@@ -13,18 +13,28 @@ import java.util.stream.IntStream;
 
 /** What the names in an input directory say about its writer. */
 final class InputNames {
-    /** A data file that is being downloaded. rclone and the AWS CLI add random characters, which a date must not be taken for. */
-    private static final String DOWNLOAD = "([^.].*\\.(?:csv|tsv|txt|json|jsonl|ndjson|geojson|parquet|gz|zst|bz2|xz))"
-            + "(?:_?\\.(?:tmp|part|(?:\\w+\\.)?partial|filepart|crdownload|gstmp|inprogress)|\\.(?=.*[A-F])\\p{XDigit}{8})";
+    private static final String DOWNLOAD_SUFFIX =
+            "_?\\.(?:tmp|part|(?:\\w{8}\\.)?partial|filepart|crdownload|g[sz]tmp|inprogress)";
+
+    /** A data file that is being downloaded. Only upper case tells the AWS CLI's random suffix from a date or a checksum. */
+    private static final String DOWNLOAD = "[^.].*\\.(?i:csv|tsv|txt|json|jsonl|ndjson|geojson|parquet|gz|zst|bz2|xz)"
+            + "(?:" + DOWNLOAD_SUFFIX + "|\\.(?=.*[A-F])\\p{XDigit}{8})";
 
     /** Spark's, Hive's and S3A's job directories, and files that are being copied or downloaded. */
     private static final Pattern UNFINISHED = Pattern.compile(
             "\\.spark-staging-.*|\\.hive-staging.*|__magic.*|\\.distcp\\.tmp\\..*|.*\\._COPYING_|" + DOWNLOAD);
 
-    /** Temporary files, of rsync and AzCopy among others. The one group that matches is the final name. */
-    private static final Pattern COPY = Pattern.compile(
-            "\\.([^._].*)\\.(?![0-9]+$|backup|schema|sha[0-9]{3}|md5sum)(?:\\p{Alnum}{6}|tmp|part|partial)|\\.azDownload-.{36}-(.+)|(.+)\\._COPYING_|"
-                    + DOWNLOAD);
+    /** Names that may be temporary. The one group that matches is the final name. */
+    private static final Pattern COPY = Pattern.compile(String.join(
+            "|",
+            // rsync and openrsync
+            "\\.([^._].*)\\.(?![0-9]+$|[a-z]{10}|backup|schema|sha[0-9]{3}|md5sum)(?:\\p{Alnum}{6}|\\p{Alnum}{10}|tmp|part|partial)",
+            "\\.azDownload-.{36}-(.+)",
+            "(.+)\\._COPYING_",
+            "([^.].*?)" + DOWNLOAD_SUFFIX,
+            // The AWS CLI, and s5cmd
+            "([^.].*)\\.(?![0-9]+$)\\p{XDigit}{8}",
+            "([^.].*\\.[a-z]+)[0-9]{9,10}"));
 
     /** Where rsync keeps files with --delay-updates, and by convention with --partial-dir. */
     private static final Set<String> COPY_DIRECTORIES = Set.of(".~tmp~", ".rsync-partial");

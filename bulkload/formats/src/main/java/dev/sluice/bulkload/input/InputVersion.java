@@ -128,23 +128,30 @@ public final class InputVersion {
                 .filter(ms -> ms > 0);
     }
 
-    /** Describes the directory of a running job, or the temporary file of a copy unless a later copy has written its target. */
+    /** Describes the directory of a running job, or the temporary file of a copy. */
     public Optional<String> findUnfinishedCopy() {
-        for (FileStamp stamp : stamps.values()) {
-            if (stamp.isDirectory() && InputNames.isUnfinished(stamp.path())) {
-                return Optional.of(CommittedFiles.describeUnfinished(stamp.path()));
-            }
-            Path target = stamp.isDirectory()
-                    ? null
-                    : InputNames.findTargetOfCopy(stamp.path()).orElse(null);
-            if (target != null && (InputNames.hasDataExtension(target) || kinds.contains(InputNames.kind(target)))) {
-                FileStamp copied = stamps.get(target.toString());
-                if (copied == null || copied.changedAt().compareTo(stamp.changedAt()) < 0) {
-                    return Optional.of(CommittedFiles.describeUnfinished(stamp.path()));
-                }
-            }
+        return stamps.values().stream()
+                .filter(stamp -> stamp.isDirectory() ? InputNames.isUnfinished(stamp.path()) : isUnfinishedCopy(stamp))
+                .findFirst()
+                .map(stamp -> CommittedFiles.describeUnfinished(stamp.path()));
+    }
+
+    /** A temporary file that is not read is harmless once a later copy has written its target. */
+    private boolean isUnfinishedCopy(FileStamp stamp) {
+        Path file = stamp.path();
+        Path target = InputNames.findTargetOfCopy(file).orElse(null);
+        if (target == null || inputs.equals(List.of(file))) {
+            return false;
         }
-        return Optional.empty();
+        boolean resemblesPart = kinds.contains(InputNames.kind(target));
+        boolean isRead = inputs.contains(file)
+                || (!InputNames.isHidden(file) && stamps.containsKey(String.valueOf(file.getParent())));
+        if (isRead) {
+            return resemblesPart || InputNames.isUnfinished(file);
+        }
+        FileStamp copied = stamps.get(target.toString());
+        return (resemblesPart || InputNames.hasDataExtension(target))
+                && (copied == null || copied.changedAt().compareTo(stamp.changedAt()) < 0);
     }
 
     /** Lists the input again, and describes the first difference. */
@@ -187,8 +194,9 @@ public final class InputVersion {
         return !(stamp.isDirectory() && StoreFileSystem.isPartitionName(InputNames.name(stamp.path())))
                 && stamp.size() == 0
                 && !InputNames.isSignOfJob(stamp.path())
-                && !kinds.contains(InputNames.kind(
-                        InputNames.findTargetOfCopy(stamp.path()).orElse(stamp.path())));
+                && Stream.concat(Stream.of(stamp.path()), InputNames.findTargetOfCopy(stamp.path()).stream())
+                        .map(InputNames::kind)
+                        .noneMatch(kinds::contains);
     }
 
     private boolean isOutput(Path file) throws IOException {

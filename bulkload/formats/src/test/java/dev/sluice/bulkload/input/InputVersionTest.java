@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermission;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
@@ -27,6 +28,7 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,6 +36,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** B.36: which inputs count as one finished version. */
+@Tag("slow")
 final class InputVersionTest {
     @TempDir
     private Path directory;
@@ -93,6 +96,12 @@ final class InputVersionTest {
         ".azDownload-00000000-0000-0000-0000-000000000000-part-5.csv, true",
         "part-5.csv.6eF5b5dA, true",
         "part-5.csv.0a1b2c3d.partial, true",
+        "part-5.csv.3fa9c01b, true",
+        "part-5.csv_.gztmp, true",
+        "part-5.csv1234567890, true",
+        "A1.CSV_.gstmp, true",
+        ".part-5.csv.Xy12AbCd34, true",
+        ".part-1.csv.properties, false",
         ".DS_Store, false",
         ".part-1.csv.sha256, false",
         ".q_9e7d.gz.Xy12Ab, true",
@@ -105,6 +114,44 @@ final class InputVersionTest {
     void aStalledCopyShowsInItsTemporaryFile(String name, boolean isUnfinished) throws IOException {
         Inputs.write(input, name, "x");
         assertThat(versionOf(input).findUnfinishedCopy().isPresent()).isEqualTo(isUnfinished);
+    }
+
+    /** The files are written in this order. A visible leftover would be read, and its stale rows would win. */
+    @ParameterizedTest
+    @CsvSource({
+        "part-00000 part-00001.3fA9c01b, true",
+        "part-00000 part-00001_.gstmp, true",
+        "part-00000 part-00001.3fa9c01b.partial, true",
+        "a.csv.3fa9c01b a.csv, true",
+        "a.csv.3fA9c01b b.csv.0Fa9c01b, true",
+        "a.csv.3fa9c01b b.csv.0fa9c01b, false",
+        "a.part b.part, false"
+    })
+    void aDownloadIsRecognizedByItsNeighbors(String names, boolean isUnfinished) throws IOException {
+        List<Path> files = new ArrayList<>();
+        for (String name : names.split(" ", -1)) {
+            files.add(Inputs.write(directory, "new/" + name, "x"));
+        }
+
+        assertThat(List.of(versionOf(directory.resolve("new")), versionOf(files.toArray(Path[]::new))))
+                .map(version -> version.findUnfinishedCopy().isPresent())
+                .containsOnly(isUnfinished);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"users.csv.tmp", ".users.csv.Xy12Ab"})
+    void aScriptMayLoadItsOwnTemporaryFile(String name) throws IOException {
+        assertThat(versionOf(Inputs.write(directory, name, "x")).findUnfinishedCopy())
+                .isEmpty();
+    }
+
+    @Test
+    void anEmptyPartIsNoMarkerEvenIfAllPartsLookTemporary() throws IOException {
+        InputVersion version =
+                versionOf(Inputs.write(directory, "new/1.part", "x").resolveSibling(""));
+        Inputs.write(directory, "new/2.part", "");
+
+        assertThat(version.findChange()).isPresent();
     }
 
     @Test
