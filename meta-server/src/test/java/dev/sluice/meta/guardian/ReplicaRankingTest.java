@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.common.Ballot;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -53,6 +54,12 @@ final class ReplicaRankingTest {
         assertThat(ReplicaView.onDisk(new Ballot(5), 4, 4, new Ballot(lastBallot), false)
                         .ballotOfData())
                 .isEqualTo(new Ballot(expected));
+    }
+
+    @Test
+    void aCopyThatARestartedServerCannotOpenHasFailed() {
+        assertThat(ReplicaView.onDisk(new Ballot(5), 4, 4, Ballot.NONE, true).isFailed())
+                .isTrue();
     }
 
     private static ReplicaRanking.Position position(String copy) {
