@@ -64,7 +64,7 @@ final class WriteRequirementsTest {
                 .setDiscardWrites(options.contains("discard"))
                 .setKeepWrites(options.contains("keep"));
         if (options.contains("as-of")) {
-            request.setAsOfMs(AppStory.at(Long.parseLong(options.replaceAll("\\D", ""))));
+            request.setAsOfMs(AppStory.at(Integer.parseInt(options.replaceAll("\\D", ""))));
         }
 
         assertThat(start(requirements, request, mode)).isEqualTo(result);

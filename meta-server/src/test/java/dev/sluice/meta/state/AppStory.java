@@ -56,11 +56,11 @@ public final class AppStory {
 
     public ServedData play(int appId, long createdHour, String steps) {
         replay(new AppRecord.AppCreated(
-                appId, "app" + appId, "pegasus", 1, 1, new TreeMap<>(), true, false, 1, at(createdHour)));
+                appId, "app" + appId, "pegasus", 1, 1, new TreeMap<>(), true, false, 1, at((double) createdHour)));
         for (String step : steps.isEmpty() ? new String[0] : steps.split(", ", -1)) {
             String[] words = step.split(" ", 3);
             String[] verb = words[1].split("@", -1);
-            long nowMs = at(Long.parseLong(words[0]));
+            long nowMs = at(Integer.parseInt(words[0]));
             play(
                     appId,
                     nowMs,

@@ -27,7 +27,7 @@ final class RestoredWritesTest {
             # Guarded writes count, whatever the checkpoint says about its end.
             4 restore@1 guarded unwritten          | 3
             """)
-    void aCheckpointLimitsTheAsOfTimeUntilItsWritesAreDiscarded(String steps, long earliestHour) {
+    void aCheckpointLimitsTheAsOfTimeUntilItsWritesAreDiscarded(String steps, int earliestHour) {
         assertThat(after(steps).endMs()).isEqualTo(AppStory.at(earliestHour));
     }
 
