@@ -83,4 +83,9 @@ public final class InternalRpcs {
     public static final Rpc<Hello, HelloReply> HELLO = new Rpc<>("SLUICE_HELLO", Hello::new, HelloReply::new);
 
     private InternalRpcs() {}
+
+    /** Prepares must not wait behind file transfers, and a backlog of prepares must not delay other requests. */
+    public static boolean hasOwnConnection(Rpc<?, ?> rpc) {
+        return rpc.taskCode().equals(PREPARE.taskCode());
+    }
 }

@@ -82,6 +82,14 @@ public final class NetworkNamespaces implements AutoCloseable {
         in(0, "nft", script.toString());
     }
 
+    /** Limits the rate at which the machine sends. Its queue holds the packets of 200 ms. */
+    public void limit(int machine, int megabitsPerSecond) throws IOException {
+        in(
+                machine + 1,
+                ("tc qdisc replace dev eth0 root tbf rate " + megabitsPerSecond + "mbit burst 32k latency 200ms")
+                        .split(" "));
+    }
+
     /** Connects this process to the switch. It must run in a new namespace, as under {@code unshare --net}. */
     public void connectThisProcess() throws IOException {
         if (!run(List.of("ip", "-oneline", "address")).isEmpty()) {

@@ -3,6 +3,7 @@ package dev.sluice.common.rpc.testing;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.Caller;
+import dev.sluice.common.rpc.InternalRpcs;
 import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.Responder;
 import dev.sluice.common.rpc.Rpc;
@@ -13,6 +14,7 @@ import dev.sluice.common.rpc.RpcHandlers.Access;
 import dev.sluice.common.rpc.RpcStream;
 import dev.sluice.common.rpc.ServerIdentity;
 import dev.sluice.common.time.EventLoop;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
@@ -124,10 +126,14 @@ final class SimulatedClient implements RpcClient {
                                             ErrorCode.ERR_TIMEOUT,
                                             rpc + ": no answer in " + header.timeoutMs() + " ms")));
             network.onBreak(self, target, onBreak);
-            network.transmit(self, target, request, this::arrive);
+            network.transmit(self, target, connection(), request, this::arrive);
             if (network.isRepeated(rpc.taskCode())) {
-                network.transmit(self, target, request, this::arrive);
+                network.transmit(self, target, connection(), request, this::arrive);
             }
+        }
+
+        private Object connection() {
+            return List.of(self, InternalRpcs.hasOwnConnection(rpc));
         }
 
         private void onBreak() {
@@ -160,7 +166,7 @@ final class SimulatedClient implements RpcClient {
                 public void reply(R reply) {
                     if (first()) {
                         R copied = copy(reply);
-                        network.transmit(target, self, copied, () -> end(copied, null));
+                        network.transmit(target, self, connection(), copied, () -> end(copied, null));
                     }
                 }
 

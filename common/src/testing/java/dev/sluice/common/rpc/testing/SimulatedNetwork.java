@@ -45,6 +45,7 @@ public final class SimulatedNetwork {
     private final Set<Link> blocked = new LinkedHashSet<>();
     private final Set<Link> firewalled = new LinkedHashSet<>();
     private final Map<Link, Defect> defects = new LinkedHashMap<>();
+    private final Map<Link, Bottleneck> bottlenecks = new HashMap<>();
     private final Set<String> repeatable;
     private final Map<String, Long> counts = new LinkedHashMap<>();
     private Weather weather = Weather.FINE;
@@ -165,19 +166,38 @@ public final class SimulatedNetwork {
         defects.put(new Link(from, to), defect);
     }
 
+    /** Leads one direction through the bottleneck, which other links may share. {@link #heal} does not remove it. */
+    public void limit(HostPort from, HostPort to, Bottleneck bottleneck) {
+        bottlenecks.put(new Link(from, to), bottleneck);
+    }
+
+    /** Runs {@code passed} when the message, or the end of a stream for null, has passed the link's bottleneck. */
+    void queue(HostPort from, HostPort to, Object connection, @Nullable TBase<?, ?> message, Runnable passed) {
+        Bottleneck bottleneck = bottlenecks.isEmpty() ? null : bottlenecks.get(new Link(from, to));
+        if (bottleneck == null) {
+            passed.run();
+        } else {
+            bottleneck.add(List.of(from, to, connection), message == null ? 0 : bytesOf(message), passed);
+        }
+    }
+
+    private static int bytesOf(TBase<?, ?> message) {
+        try {
+            return new TSerializer().serialize(message).length;
+        } catch (TException e) {
+            throw new IllegalArgumentException("cannot serialize " + message, e);
+        }
+    }
+
     /** The time until a transmission of the message succeeds, or {@link #NEVER}. */
     long retransmitMs(HostPort from, HostPort to, TBase<?, ?> message) {
         Defect defect = defects.isEmpty() ? null : defects.get(new Link(from, to));
         if (defect == null) {
             return 0;
         }
-        try {
-            if (new TSerializer().serialize(message).length > defect.bytesMax()) {
-                count("too large");
-                return NEVER;
-            }
-        } catch (TException e) {
-            throw new IllegalArgumentException("cannot serialize " + message, e);
+        if (bytesOf(message) > defect.bytesMax()) {
+            count("too large");
+            return NEVER;
         }
         long ms = 0;
         while (time.nowMs() + ms < defect.downUntilMs() || chance.nextDouble() < defect.lossRate()) {
@@ -187,13 +207,15 @@ public final class SimulatedNetwork {
     }
 
     /** Sends a request or a reply over a link that may have a defect. */
-    void transmit(HostPort from, HostPort to, TBase<?, ?> message, Runnable arrival) {
-        long ms = retransmitMs(from, to, message);
-        if (ms == 0) {
-            send(from, to, arrival);
-        } else if (ms != NEVER) {
-            time.schedule(ms, () -> send(from, to, arrival));
-        }
+    void transmit(HostPort from, HostPort to, Object connection, TBase<?, ?> message, Runnable arrival) {
+        queue(from, to, connection, message, () -> {
+            long ms = retransmitMs(from, to, message);
+            if (ms == 0) {
+                send(from, to, arrival);
+            } else if (ms != NEVER) {
+                time.schedule(ms, () -> send(from, to, arrival));
+            }
+        });
     }
 
     boolean isFirewalled(HostPort from, HostPort to) {

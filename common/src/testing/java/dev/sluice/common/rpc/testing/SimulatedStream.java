@@ -96,7 +96,7 @@ final class SimulatedStream<Q extends TBase<?, ?>, R extends TBase<?, ?>> {
             }
             S copied = SimulatedClient.copy(frame);
             underWay++;
-            transmit(network.retransmitMs(self, peer, copied), () -> {
+            transmit(copied, () -> {
                 underWay--;
                 if (broken || network.isFirewalled(opener.self, opener.peer)) {
                     return;
@@ -126,12 +126,21 @@ final class SimulatedStream<Q extends TBase<?, ?>, R extends TBase<?, ?>> {
         public void close() {
             if (!closed) {
                 closed = true;
-                transmit(0, () -> other().deliverClosed("closed by the peer"));
+                transmit(null, () -> other().deliverClosed("closed by the peer"));
                 deliverClosed("closed locally");
             }
         }
 
-        private void transmit(long delayMs, Runnable arrival) {
+        private void transmit(@Nullable S frame, Runnable arrival) {
+            network.queue(
+                    self,
+                    peer,
+                    this,
+                    frame,
+                    () -> delay(frame == null ? 0 : network.retransmitMs(self, peer, frame), arrival));
+        }
+
+        private void delay(long delayMs, Runnable arrival) {
             long nowMs = network.time().nowMs();
             if (delayMs == 0 && clearAtMs < nowMs) {
                 network.sendInOrder(self, peer, arrival);
