@@ -25,7 +25,9 @@ enum Fault {
     LOSS_CUT,
     /** Sends no large packet, and is killed after 8 s. */
     LARGE_KILL,
-    KILL;
+    KILL,
+    /** Every machine sends at most 20 Mbit/s, and a {@link WriteBurst} begins. */
+    BURST;
 
     private static final String IS_LARGE = " ip length > 1400";
 
@@ -35,7 +37,7 @@ enum Fault {
         String all = "{ " + machine + ", " + peer + ", " + third + " }";
         List<String> cut = between(machine, others, "");
         return switch (this) {
-            case NONE -> List.of();
+            case NONE, BURST -> List.of();
             case BLIP -> atMs < 2_000 ? cut : List.of();
             case CUT, KILL -> cut;
             case LINK, LINK_IDLE -> between(machine, peer, "");
@@ -56,7 +58,7 @@ enum Fault {
 
     /** False if it makes no difference which machine has the fault. */
     boolean hasPlace() {
-        return this != NONE && this != LOSS_ALL;
+        return this != NONE && this != LOSS_ALL && this != BURST;
     }
 
     @Override

@@ -22,9 +22,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Measures one fault on a new cluster. It is a process in a network namespace of its own, from which it acts as the clients. */
 public final class FaultRun {
@@ -83,6 +85,10 @@ public final class FaultRun {
             for (String app : List.of(RedisTraffic.APP, LOADED_APP)) {
                 client.admin().createApp(app, RedisTraffic.PARTITIONS, MACHINES, ProductionSettings.APP_ENVS, false);
             }
+            if (fault == Fault.BURST) {
+                client.admin()
+                        .createApp(WriteBurst.APP, WriteBurst.PARTITIONS, MACHINES, ProductionSettings.APP_ENVS, false);
+            }
             Readiness.await(client, MACHINES, START_MS, servers::requireAllRunning);
             try (RedisTraffic traffic = new RedisTraffic(hosts)) {
                 warmUp(servers, traffic);
@@ -118,8 +124,11 @@ public final class FaultRun {
         findings.add(Output.text(
                 "began at %s; L is %s, F is %s, G is %s",
                 Instant.now(), host(leader), host(leader + 1), host(leader + 2)));
+        long ballots = sumOfBallots(client);
         Observations seen = traffic.begin();
         Injector injector = new Injector(servers, traffic, faulty);
+        CompletableFuture<List<String>> burst =
+                fault == Fault.BURST ? startBurst(client, traffic) : CompletableFuture.completedFuture(List.of());
         injector.continueWhile(() -> traffic.nowMs() < LOAD_AT_MS);
         if (fault == Fault.LARGE_IN) {
             command("create", "another", "--partitions=32");
@@ -132,12 +141,14 @@ public final class FaultRun {
         long doctorAtMs = traffic.nowMs();
         String doctor = injector.finish(command("doctor"));
         doctor += Output.text(" after %d s", (traffic.nowMs() - doctorAtMs) / 1000);
-        injector.continueWhile(() -> traffic.nowMs() < durationMs);
+        injector.continueWhile(() -> traffic.nowMs() < durationMs || !burst.isDone());
+        findings.addAll(burst.get());
         long endMs = traffic.nowMs();
         String unready = describeUnready(seen, leader);
         // The repair releases the writes that are still in the network.
         machines.drop(List.of());
         String lost = traffic.countLost(client.table(RedisTraffic.APP));
+        findings.add(sumOfBallots(client) - ballots + " changes of membership");
         Files.write(
                 directory.resolve("failures.log"),
                 seen.failures(0).stream().map(Object::toString).toList());
@@ -155,6 +166,22 @@ public final class FaultRun {
                 load,
                 unready,
                 doctor);
+    }
+
+    private CompletableFuture<List<String>> startBurst(SluiceClient client, RedisTraffic traffic) throws IOException {
+        for (int machine = 0; machine < MACHINES; machine++) {
+            machines.limit(machine, WriteBurst.MEGABITS);
+        }
+        return WriteBurst.start(client)
+                .thenApply(failed -> List.of(Output.text(
+                        "the burst took %d s, and %d of its writes failed", traffic.nowMs() / 1000, failed)));
+    }
+
+    private long sumOfBallots(SluiceClient client) {
+        return Stream.of(RedisTraffic.APP, fault == Fault.BURST ? WriteBurst.APP : LOADED_APP)
+                .flatMap(app -> client.admin().queryConfig(app).getPartitions().stream())
+                .mapToLong(partition -> partition.getBallot())
+                .sum();
     }
 
     private static String describeUnready(Observations seen, int leader) {
