@@ -72,6 +72,9 @@ public final class NodeStream implements AutoCloseable {
     /** The registration timeout. It starts short after the leader has gone silent, since another may be elected, and then doubles. */
     private static final Backoff WELCOME = new Backoff(300, 3_000);
 
+    /** A registration stays open for this long while other meta servers are tried, because its link may only be congested. */
+    private static final long REGISTRATION_MS_MAX = 30_000;
+
     private static final long SILENCE_MS_MIN = 1_000;
     private static final long LEAVE_SEARCH_MS_MAX = 3_000;
     private static final long LEAVE_CHECK_MS = 20;
@@ -102,6 +105,10 @@ public final class NodeStream implements AutoCloseable {
     private final EndedEpochs ended = new EndedEpochs();
     private final Map<Long, Long> beatsSentAtMs = new TreeMap<>();
     private final Set<Gpid> listed = new TreeSet<>();
+
+    /** The registrations that have no answer yet. The first one that is answered becomes the {@link #stream}. */
+    private final Map<HostPort, Listener> registrations = new TreeMap<>();
+
     private @Nullable RpcStream<NodeStreamUp> stream;
     private @Nullable HostPort hint;
     private @Nullable Departure departure;
@@ -289,16 +296,8 @@ public final class NodeStream implements AutoCloseable {
     }
 
     private void open(HostPort target, int streamGeneration, List<ReplicaOnDisk> replicas) {
-        RpcStream<NodeStreamUp> opened =
-                rpc.openStream(target, InternalRpcs.NODE_STREAM, new Listener(target, streamGeneration));
-        stream = opened;
-        NodeHello hello = new NodeHello(
-                        identity.format(), identity.clusterId(), Wire.address(self), identity.incarnation(), replicas)
-                .setNewestFormat(FormatVersions.NEWEST)
-                .setRack(node.rack())
-                .setPadding(PortProbes.PADDING)
-                .setAddresses(identity.addresses());
-        opened.send(new NodeStreamUp().setHello(hello));
+        Listener registration = registrations.computeIfAbsent(target, any -> register(target, replicas));
+        registration.streamGeneration = streamGeneration;
         long waitMs = welcomeMsMax;
         loop.schedule(waitMs, () -> {
             if (streamGeneration == generation && !isRegistered) {
@@ -307,6 +306,28 @@ public final class NodeStream implements AutoCloseable {
                 retry(target + " did not answer the registration within " + waitMs + " ms");
             }
         });
+    }
+
+    private Listener register(HostPort target, List<ReplicaOnDisk> replicas) {
+        Listener registration = new Listener(target);
+        NodeHello hello = new NodeHello(
+                        identity.format(), identity.clusterId(), Wire.address(self), identity.incarnation(), replicas)
+                .setNewestFormat(FormatVersions.NEWEST)
+                .setRack(node.rack())
+                .setPadding(PortProbes.PADDING)
+                .setAddresses(identity.addresses());
+        registration.opened.send(new NodeStreamUp().setHello(hello));
+        loop.schedule(REGISTRATION_MS_MAX, () -> {
+            if (registrations.remove(target, registration)) {
+                registration.opened.close();
+            }
+        });
+        return registration;
+    }
+
+    private void closeRegistrations() {
+        registrations.values().forEach(registration -> registration.opened.close());
+        registrations.clear();
     }
 
     /** Refreshes the list of meta servers, which can change while this server runs. */
@@ -349,7 +370,12 @@ public final class NodeStream implements AutoCloseable {
                 ? RETRY.firstMs()
                 : Math.min(retryMs, lease.wasValidWithin(URGENT_MS) ? URGENT_RETRY_MS_MAX : RETRY.maxMs());
         retryMs = RETRY.nextMs(retryMs);
-        loop.schedule(delayMs, this::connect);
+        int waiting = generation;
+        loop.schedule(delayMs, () -> {
+            if (waiting == generation) {
+                connect();
+            }
+        });
     }
 
     private void onFrame(HostPort from, NodeStreamDown frame) {
@@ -412,6 +438,7 @@ public final class NodeStream implements AutoCloseable {
         leaseMs = answer.getLeaseMs();
         beatIntervalMs = Math.max(10, answer.getBeatIntervalMs());
         isRegistered = true;
+        closeRegistrations();
         leaderSupportsDeparture = answer.isTakesFarewell();
         hint = from;
         silent = null;
@@ -659,6 +686,7 @@ public final class NodeStream implements AutoCloseable {
         loop.execute(() -> {
             closed = true;
             generation++;
+            closeRegistrations();
             if (stream != null) {
                 stream.close();
             }
@@ -667,16 +695,21 @@ public final class NodeStream implements AutoCloseable {
 
     private final class Listener implements RpcStream.Listener<NodeStreamDown> {
         private final HostPort from;
-        private final int streamGeneration;
+        private final RpcStream<NodeStreamUp> opened;
+        private int streamGeneration;
 
-        private Listener(HostPort from, int streamGeneration) {
+        private Listener(HostPort from) {
             this.from = from;
-            this.streamGeneration = streamGeneration;
+            this.opened = rpc.openStream(from, InternalRpcs.NODE_STREAM, this);
         }
 
         @Override
         public void onFrame(NodeStreamDown frame) {
             loop.execute(() -> {
+                if (registrations.remove(from, this)) {
+                    streamGeneration = ++generation;
+                    stream = opened;
+                }
                 if (streamGeneration == generation) {
                     NodeStream.this.onFrame(from, frame);
                 }
@@ -695,6 +728,7 @@ public final class NodeStream implements AutoCloseable {
         @Override
         public void onClosed(String reason) {
             loop.execute(() -> {
+                registrations.remove(from, this);
                 if (streamGeneration == generation) {
                     if (isRegistered) {
                         LOG.info("Node stream to {} closed: {}", from, reason);

@@ -132,6 +132,19 @@ class NodeStreamTest {
         assertThat(hellos).isBetween(50, 61);
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {3_100, 5_000, 12_000})
+    void aSlowRegistrationIsNotStartedOver(int delayMs) throws IOException {
+        RpcHandlers handlers = new RpcHandlers()
+                .onStream(InternalRpcs.NODE_STREAM, Access.SERVERS, (caller, stream) -> new Session(leader, stream));
+        network.bind(leader, handlers, task -> time.schedule(delayMs, task));
+        NodeStream stream = start();
+
+        time.advance(delayMs + 100L);
+
+        assertThat(stream.leader()).isEqualTo(leader);
+    }
+
     @Test
     void clusterOptionsArriveBeforeTheFirstDirectives() throws IOException {
         start();
