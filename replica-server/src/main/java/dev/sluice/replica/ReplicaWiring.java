@@ -29,6 +29,7 @@ import dev.sluice.replica.driver.AppSpace;
 import dev.sluice.replica.driver.GroupHandlers;
 import dev.sluice.replica.driver.PartitionSizeHandler;
 import dev.sluice.replica.driver.PrefetchHandler;
+import dev.sluice.replica.driver.PrepareSender;
 import dev.sluice.replica.driver.Replica;
 import dev.sluice.replica.driver.ReplicaServices;
 import dev.sluice.replica.engine.EngineFactory;
@@ -192,6 +193,7 @@ public record ReplicaWiring(
                 world.identity()::format,
                 agreedClock,
                 world.rpc(),
+                new PrepareSender(world.rpc()),
                 storage,
                 learning,
                 background,

@@ -7,7 +7,7 @@ package dev.sluice.common.rpc;
  * @param writeHighWaterBytes above this many queued bytes, a server stops reading requests and a stream reports that it is not writable
  * @param writeLowWaterBytes below this many queued bytes, the connection is writable again
  * @param callsMax the maximum number of calls awaiting a reply, and separately of calls queued for sending; more fail with {@code ERR_BUSY}
- * @param connectTimeoutMs the timeout for connecting, including the hello
+ * @param connectTimeoutMs the timeout for each step of connecting: TCP, TLS and the hello
  */
 public record RpcLimits(
         int frameBytesMax, int writeHighWaterBytes, int writeLowWaterBytes, int callsMax, int connectTimeoutMs) {

@@ -36,9 +36,13 @@ final class ThreeMachines {
     private int writes;
 
     ThreeMachines(long seed) {
+        this(seed, PARTITIONS);
+    }
+
+    ThreeMachines(long seed, int partitions) {
         cluster = new Cluster(seed, true, BugInjection.NONE);
         cluster.useThreeMachines();
-        scenario = new Scenario(cluster, PARTITIONS, Map.of());
+        scenario = new Scenario(cluster, partitions, Map.of());
         operator = new Operator(scenario);
         chance = cluster.random().fork("machines");
         clients = new Workload(cluster, Scenario.APP);
@@ -100,7 +104,7 @@ final class ThreeMachines {
                             }));
         }
         scenario.run(150);
-        return answers[0] == PARTITIONS;
+        return answers[0] == cluster.state().partitionsOf(Scenario.APP_ID).size();
     }
 
     /** The primary that serves reads now. */

@@ -1,7 +1,6 @@
 package dev.sluice.replica.driver;
 
 import dev.sluice.common.ErrorCode;
-import dev.sluice.common.rpc.WriteStamp;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.atomic.AtomicWrite;
 import dev.sluice.replica.engine.ReadableRows;
@@ -37,7 +36,7 @@ final class ClientWrites {
     private int unansweredMarks;
 
     /** A write queued for the loop. For an atomic operation, {@code rows} is empty. */
-    private record Incoming(List<RowChange> rows, WriteStamp stamp, PendingClientWrite writer) {}
+    private record Incoming(List<RowChange> rows, WriteOrigin origin, PendingClientWrite writer) {}
 
     /** Creates the queue; {@code timeMs} gives the timestamps of mutations. */
     ClientWrites(EventLoop loop, RoleHost replica, LongSupplier timeMs, KeyWatches keys) {
@@ -48,28 +47,28 @@ final class ClientWrites {
     }
 
     /** Thread-safe; {@code done} runs on the loop. */
-    void add(List<RowChange> rows, WriteStamp stamp, BiConsumer<@Nullable Long, ErrorCode> done) {
+    void add(List<RowChange> rows, WriteOrigin origin, BiConsumer<@Nullable Long, ErrorCode> done) {
         keys.onRows(rows);
-        add(new Incoming(rows, stamp, new PendingClientWrite(null, done)));
+        add(new Incoming(rows, origin, new PendingClientWrite(null, done)));
     }
 
     /** Thread-safe; {@code done} runs on the loop, or never: see {@link PendingClientWrite#refuse}. */
-    void add(AtomicWrite operation, WriteStamp stamp, BiConsumer<@Nullable Long, ErrorCode> done) {
-        add(new Incoming(List.of(), stamp, new PendingClientWrite(operation, done)));
+    void add(AtomicWrite operation, WriteOrigin origin, BiConsumer<@Nullable Long, ErrorCode> done) {
+        add(new Incoming(List.of(), origin, new PendingClientWrite(operation, done)));
     }
 
     /** Must be called on the loop. */
     void add(EntityWrites.Request request, BiConsumer<@Nullable Long, ErrorCode> done) {
         PendingClientWrite writer = new PendingClientWrite(null, request, done);
-        submit(writer, request.stamp, token -> Write.toBeEvaluated(token, request.write.bytes()));
+        submit(writer, request.origin, token -> Write.toBeEvaluated(token, request.write.bytes()));
     }
 
-    private void submit(PendingClientWrite writer, WriteStamp stamp, LongFunction<Write> write) {
-        if (replica.isClosed() || hold != 0 || !overtaken.admit(stamp, replica.primarySince())) {
+    private void submit(PendingClientWrite writer, WriteOrigin origin, LongFunction<Write> write) {
+        if (replica.isClosed() || hold != 0 || !overtaken.admit(origin.stamp(), replica.primarySince())) {
             writer.refuse(ErrorCode.ERR_INVALID_STATE);
         } else {
-            replica.perform(
-                    replica.role().onWrite(write.apply(expect(writer)), loop.nowMs(), timeMs.getAsLong() * 1000));
+            Write limited = write.apply(expect(writer)).withWaitMsMax(origin.waitMsMax());
+            replica.perform(replica.role().onWrite(limited, loop.nowMs(), timeMs.getAsLong() * 1000));
         }
     }
 
@@ -89,7 +88,7 @@ final class ClientWrites {
             List<RowChange> rows = next.rows();
             submit(
                     writer,
-                    next.stamp(),
+                    next.origin(),
                     token ->
                             operation == null ? new Write(token, rows) : Write.toBeEvaluated(token, operation.bytes()));
             next = inbox.poll();

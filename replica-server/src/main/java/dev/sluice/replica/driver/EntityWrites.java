@@ -4,7 +4,6 @@ import dev.sluice.bulkload.load.KeepWrites;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.data.PartitionHash;
 import dev.sluice.common.rpc.LimitExceededException;
-import dev.sluice.common.rpc.WriteStamp;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.atomic.EntityWrite;
 import dev.sluice.replica.disk.ReadPool;
@@ -75,11 +74,11 @@ final class EntityWrites {
     /** Thread-safe; {@code done} runs on the loop. The request memory of the server bounds the queue. */
     void add(
             EntityWrite write,
-            WriteStamp stamp,
+            WriteOrigin origin,
             Executor reads,
             long deadlineMs,
             BiConsumer<@Nullable Long, ErrorCode> done) {
-        Request request = new Request(write, stamp, deadlineMs, done);
+        Request request = new Request(write, origin, deadlineMs, done);
         unanswered.incrementAndGet();
         arrived.add(request);
         try {
@@ -107,7 +106,7 @@ final class EntityWrites {
     /** One write, from its arrival to its answer. */
     final class Request implements ReadPool.Refusable {
         final EntityWrite write;
-        final WriteStamp stamp;
+        final WriteOrigin origin;
         private final long deadlineMs;
         private final BiConsumer<@Nullable Long, ErrorCode> done;
 
@@ -118,9 +117,9 @@ final class EntityWrites {
         private @Nullable ErrorCode outcome;
 
         private Request(
-                EntityWrite write, WriteStamp stamp, long deadlineMs, BiConsumer<@Nullable Long, ErrorCode> done) {
+                EntityWrite write, WriteOrigin origin, long deadlineMs, BiConsumer<@Nullable Long, ErrorCode> done) {
             this.write = write;
-            this.stamp = stamp;
+            this.origin = origin;
             this.deadlineMs = deadlineMs;
             this.done = done;
         }

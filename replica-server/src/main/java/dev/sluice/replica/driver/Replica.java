@@ -4,7 +4,6 @@ import dev.sluice.bulkload.load.KeepWrites;
 import dev.sluice.common.Ballot;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
-import dev.sluice.common.rpc.WriteStamp;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.atomic.AtomicWrite;
 import dev.sluice.replica.atomic.EntityWrite;
@@ -275,36 +274,36 @@ public final class Replica {
     }
 
     /** Submits a client write. {@code done} runs on the loop, with the decree or with null and an error; {@code ERR_TIMEOUT} if the outcome is unknown. */
-    public void write(List<RowChange> rows, WriteStamp stamp, BiConsumer<@Nullable Long, ErrorCode> done) {
+    public void write(List<RowChange> rows, WriteOrigin origin, BiConsumer<@Nullable Long, ErrorCode> done) {
         if (admit(done)) {
-            replicator.writes().add(rows, stamp, done);
+            replicator.writes().add(rows, origin, done);
         }
     }
 
     /** Submits rows whose sender does not order its writes. */
     public void write(List<RowChange> rows, BiConsumer<@Nullable Long, ErrorCode> done) {
-        write(rows, WriteStamp.NONE, done);
+        write(rows, WriteOrigin.NONE, done);
     }
 
     /**
      * Submits an atomic operation, to be evaluated once all earlier writes are applied. {@code done} works as for {@link
-     * #write(List, WriteStamp, BiConsumer)}, but is never called if the outcome is unknown, because a client would retry after an error.
+     * #write(List, WriteOrigin, BiConsumer)}, but is never called if the outcome is unknown, because a client would retry after an error.
      */
-    public void write(AtomicWrite operation, WriteStamp stamp, BiConsumer<@Nullable Long, ErrorCode> done) {
+    public void write(AtomicWrite operation, WriteOrigin origin, BiConsumer<@Nullable Long, ErrorCode> done) {
         if (admit(done)) {
-            replicator.writes().add(operation, stamp, done);
+            replicator.writes().add(operation, origin, done);
         }
     }
 
-    /** Submits entity operations, which are dropped unless they are evaluated in time. {@code done} works as for {@link #write(List, WriteStamp, BiConsumer)}. */
+    /** Submits entity operations, which are dropped unless they are evaluated in time. {@code done} works as for {@link #write(List, WriteOrigin, BiConsumer)}. */
     public void write(
             EntityWrite write,
-            WriteStamp stamp,
+            WriteOrigin origin,
             Executor reads,
             long deadlineMs,
             BiConsumer<@Nullable Long, ErrorCode> done) {
         if (admit(done)) {
-            replicator.entityWrites().add(write, stamp, reads, deadlineMs, done);
+            replicator.entityWrites().add(write, origin, reads, deadlineMs, done);
         }
     }
 

@@ -23,6 +23,7 @@ public record ReplicaServices(
         IntSupplier format,
         AgreedClock agreedClock,
         RpcClient rpc,
+        PrepareSender prepares,
         StorageServices storage,
         LearnServices learning,
         MaintenanceServices maintenance,

@@ -1,8 +1,5 @@
 package dev.sluice.replica.driver;
 
-import dev.sluice.common.rpc.InternalRpcs;
-import dev.sluice.common.rpc.RequestHeader;
-import dev.sluice.common.rpc.RpcClient;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.ReadableRows;
@@ -38,7 +35,7 @@ import org.slf4j.LoggerFactory;
 final class Replicator implements Effect.Handler {
     private static final Logger LOG = LoggerFactory.getLogger(Replicator.class);
 
-    private final RpcClient rpc;
+    private final PrepareSender sender;
     private final ReplicaSettings settings;
     private final ReplicaStorage storage;
     private final EventLoop loop;
@@ -64,7 +61,7 @@ final class Replicator implements Effect.Handler {
             long lineageBrokenAt,
             LongSupplier applicableLoadId,
             Runnable onReportChanged) {
-        this.rpc = services.rpc();
+        this.sender = services.prepares();
         this.settings = services.storage().settings();
         this.storage = storage;
         this.loop = storage.loop();
@@ -263,12 +260,8 @@ final class Replicator implements Effect.Handler {
     @Override
     public void send(Effect.Send effect) {
         long messageId = effect.prepare().messageId();
-        int timeoutMs = (int) settings.limits().prepareTimeoutMs();
-        CompletableFuture<PrepareReply> answered = rpc.call(
-                effect.to(),
-                InternalRpcs.PREPARE,
-                RequestHeader.toPartition(storage.gpid(), timeoutMs, 0),
-                GroupMessages.request(storage.gpid(), effect.prepare()));
+        CompletableFuture<PrepareReply> answered =
+                sender.send(storage.gpid(), effect, settings.limits().prepareTimeoutMs(), loop);
         Replies.handleOnLoop(answered, loop, (reply, lost) -> {
             if (!replica.isClosed()) {
                 PrepareAnswer answer =

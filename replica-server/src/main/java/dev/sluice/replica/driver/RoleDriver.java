@@ -59,7 +59,7 @@ final class RoleDriver implements RoleHost {
         this.recentMutations = new RecentMutations(
                 limits, opened.engine().status().appliedDecree(), opened.uncommitted(), loop.wallMs() * 1000);
         recentMutations.recoverCommittedBallot(opened.appliedBallot());
-        this.role = Role.initial(services.self(), recentMutations, limits);
+        this.role = Role.initial(services.self(), recentMutations, limits, services.prepares()::state);
         this.view = newView(false);
     }
 

@@ -1,11 +1,13 @@
 package dev.sluice.replica.learn;
 
 import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.common.ErrorCode;
 import dev.sluice.common.FormatFeature;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.InternalRpcs;
 import dev.sluice.common.rpc.RequestHeader;
+import dev.sluice.common.rpc.RpcException;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.replica.log.LogException;
 import dev.sluice.replica.replication.Effect;
@@ -54,6 +56,9 @@ public final class LearnRequester {
     private @Nullable Attempt attempt;
     /** Complete while no download uses the directory. */
     private CompletableFuture<?> download = CompletableFuture.completedFuture(true);
+
+    /** Doubles after a timeout: the reply may be queued behind those for other learners, and a repeated one would queue again. */
+    private int timeoutMs = LearnReplies.ASK_TIMEOUT_MS;
 
     private @Nullable String suspectFile;
 
@@ -163,7 +168,7 @@ public final class LearnRequester {
         if (isIncremental()) {
             request.setHasSlot(current.slot != null).setSuspectFile(suspectFile);
         }
-        RequestHeader header = RequestHeader.toPartition(gpid, LearnReplies.ASK_TIMEOUT_MS, 0);
+        RequestHeader header = RequestHeader.toPartition(gpid, timeoutMs, 0);
         await(
                 current,
                 services.downloader().rpc().call(current.effect.primary(), InternalRpcs.LEARN, header, request),
@@ -184,6 +189,9 @@ public final class LearnRequester {
     private void onReply(Attempt current, @Nullable LearnReply reply, @Nullable Throwable lost) {
         Effect.RequestCatchUp effect = current.effect;
         long learnId = current.learnId;
+        if (lost instanceof RpcException failure && failure.error() == ErrorCode.ERR_TIMEOUT) {
+            timeoutMs = Math.min(2 * timeoutMs, 16 * LearnReplies.ASK_TIMEOUT_MS);
+        }
         if (reply != null && reply.isDiverged()) {
             endAttempt();
             onDiverged.accept(
@@ -257,6 +265,7 @@ public final class LearnRequester {
 
     /** Deletes any leftover checkpoint download once the replica is a member. */
     public void onMember() {
+        timeoutMs = LearnReplies.ASK_TIMEOUT_MS;
         storage.services().maintenance(fetching).execute(() -> {
             try {
                 if (storage.services().files().exists(fetching)) {

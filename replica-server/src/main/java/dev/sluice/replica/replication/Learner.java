@@ -15,7 +15,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class Learner implements Role {
     private static final long RETRY_MS = 300;
-    private static final long SILENCE_MS = 2_000;
+
+    /** The silence after which the learner asks again. A new request voids the prepares that are on their way. */
+    private static final long SILENCE_MS_MIN = 2_000;
+
+    private static final long SILENCE_MS_MAX = 60_000;
 
     private final RoleContext local;
     private final Configuration configuration;
@@ -26,6 +30,7 @@ final class Learner implements Role {
     private boolean followsPrepares;
     private long requestAtMs;
     private long lastContactMs;
+    private long silenceMs = SILENCE_MS_MIN;
     private boolean requestsWhenWritten;
     private String message = "waiting for the primary's reply to the learn request";
 
@@ -81,6 +86,7 @@ final class Learner implements Role {
             next.lastContactMs = nowMs;
             next.requestsWhenWritten = requestsWhenWritten;
             next.message = message;
+            next.silenceMs = silenceMs;
             boolean isReadded = !Objects.equals(
                     wanted.signatures().get(local.self()),
                     configuration.signatures().get(local.self()));
@@ -126,6 +132,11 @@ final class Learner implements Role {
                 && prepare.learnId() == learnId
                 && !prepare.ballot().isOlderThan(known);
         if (!isForThisLearner) {
+            if (fromPrimary && prepare.toLearner() && prepare.learnId() < learnId) {
+                // The primary was not silent: its prepares wait in a queue.
+                lastContactMs = nowMs;
+                silenceMs = Math.min(4 * silenceMs, SILENCE_MS_MAX);
+            }
             return Step.stay(this, new Effect.Answer(token, Inactive.refusal(prepare, known, local.recentMutations())));
         }
         lastContactMs = nowMs;
@@ -227,7 +238,7 @@ final class Learner implements Role {
         if (isRequesting || requestsWhenWritten) {
             return Step.stay(this);
         }
-        boolean due = followsPrepares ? nowMs - lastContactMs >= SILENCE_MS : nowMs >= requestAtMs;
+        boolean due = followsPrepares ? nowMs - lastContactMs >= silenceMs : nowMs >= requestAtMs;
         return due ? Step.stay(this, requestLearn(nowMs)) : Step.stay(this);
     }
 

@@ -22,17 +22,26 @@ final class Peer {
     /** The signature in the learner's request. */
     private final long signature;
 
+    /** When each unanswered prepare was sent, by message id. */
     private final Map<Long, Long> inFlight = new LinkedHashMap<>();
+
     private long next;
     private long acked;
     /** Where a member resumes until it has acknowledged more; 0 for a learner. */
     private long presumedNext;
+
+    /** The last decree in the reply to the learner's request; 0 for a member. */
+    private long lastInLearnReply;
+
+    /** A prepare has overtaken that reply. Until the reply arrives, the learner would discard all mutations. */
+    private boolean awaitsLearnReply;
 
     private long commitSent = -1;
     private long commitAcked = -1;
     private long notBeforeMs;
     private long wakeAtMs = -1;
     private long waitingSinceMs = -1;
+    private long excusedUntilMs = Long.MIN_VALUE;
     private long lastSentMs;
     private boolean readingLog;
     private boolean counted;
@@ -43,6 +52,8 @@ final class Peer {
     private boolean withoutLog;
     private boolean nearlyFull;
     private boolean isRelearning;
+    private boolean hasReplied;
+    private int failuresInARow;
     private int gapsInARow;
 
     private Peer(HostPort node, long learnId, long signature, long next, long acked, boolean counted) {
@@ -67,11 +78,13 @@ final class Peer {
     static Peer learner(CatchUpRequest catchUp, long next, @Nullable Peer earlier) {
         long has = catchUp.needsCheckpoint() ? 0 : Math.min(catchUp.lastCommitted(), next - 1);
         Peer peer = new Peer(catchUp.learner(), catchUp.learnId(), catchUp.signature(), next, has, false);
+        peer.lastInLearnReply = next - 1;
         if (earlier != null && earlier.counted) {
             peer.counted = true;
             // A learner that asks again and again, but receives no prepare, must not block commits forever.
             peer.waitingSinceMs = earlier.waitingSinceMs;
             peer.unreachable = earlier.unreachable;
+            peer.excusedUntilMs = earlier.excusedUntilMs;
         }
         return peer;
     }
@@ -144,10 +157,18 @@ final class Peer {
     List<Effect> send(Sender sender, long nowMs) {
         List<Effect> effects = new ArrayList<>();
         RecentMutations recentMutations = sender.recentMutations();
+        LinkState link = sender.link(node);
+        long freeBytes = link.freeBytes();
         while (!readingLog
                 && !isRelearning
                 && nowMs >= notBeforeMs
                 && inFlight.size() < sender.limits().preparesInFlightMax()) {
+            if (awaitsLearnReply || (freeBytes <= 0 && !maySendOnFullLink())) {
+                if (inFlight.isEmpty()) {
+                    effects.add(message(sender, List.of(), nowMs));
+                }
+                break;
+            }
             if (next > recentMutations.prepared()) {
                 if ((commitSent < recentMutations.committed() && sender.wantsCommitPoint())
                         || isHeartbeatDue(recentMutations.committed(), nowMs)) {
@@ -160,10 +181,21 @@ final class Peer {
                 effects.add(new Effect.ReadLog(node, next));
                 break;
             }
-            effects.add(
-                    message(sender, recentMutations.slice(next, sender.limits().prepareBytesMax()), nowMs));
+            long bytesMax = Math.min(
+                    Math.max(freeBytes, link.shareBytes()), sender.limits().prepareBytesMax());
+            Effect.Send send = message(sender, recentMutations.slice(next, bytesMax), nowMs);
+            freeBytes -= send.prepare().bytes();
+            effects.add(send);
         }
         return effects;
+    }
+
+    /**
+     * Proposals wait for the links of the peers that count, but not for those of other learners. Such a learner gets one prepare at a time, and
+     * first an empty one, because the prepares for its last request may still be in the queue.
+     */
+    private boolean maySendOnFullLink() {
+        return counted || (hasReplied && inFlight.isEmpty());
     }
 
     /** Handles the result of {@link Effect.ReadLog}. */
@@ -188,11 +220,15 @@ final class Peer {
             return true;
         }
         isLastLost = answer.outcome() == Outcome.LOST;
+        hasReplied |= !isLastLost;
+        awaitsLearnReply = answer.outcome() == Outcome.GAP && answer.lastPrepared() < lastInLearnReply;
         if (answer.outcome() == Outcome.OK || answer.outcome() == Outcome.OK_NEARLY_FULL) {
             nearlyFull = answer.outcome() == Outcome.OK_NEARLY_FULL;
             acked = Math.max(acked, answer.lastPrepared());
+            next = Math.max(next, acked + 1);
             commitAcked = Math.max(commitAcked, answer.lastCommitted());
             gapsInARow = 0;
+            failuresInARow = 0;
             answered = true;
             unreachable = false;
             withoutLog = false;
@@ -213,9 +249,29 @@ final class Peer {
             }
             return true;
         }
+        if (answer.outcome() != Outcome.OLD_BALLOT) {
+            failuresInARow++;
+        }
         next = Math.max(acked + 1, presumedNext);
         notBeforeMs = nowMs + RETRY_MS;
         return counted || answer.outcome() != Outcome.NOT_IN_ROLE;
+    }
+
+    /**
+     * Time in the queue of a link that makes progress does not count towards the timeout, unless the prepares keep failing. If this link alone
+     * is slow, all of that time counts.
+     */
+    void accountForQueue(LinkState link, boolean isSlowAlone, long nowMs) {
+        if (inFlight.isEmpty()) {
+            return;
+        }
+        long sentAtMs = inFlight.values().iterator().next();
+        if (isSlowAlone) {
+            waitingSinceMs = Math.min(waitingSinceMs, sentAtMs);
+        } else if (failuresInARow <= 1) {
+            excusedUntilMs =
+                    Math.max(excusedUntilMs, Math.min(nowMs, link.explainsWaitUntilMs(sentAtMs, waitingSinceMs)));
+        }
     }
 
     /** Marks the peer unreachable after the prepare timeout and a short retry. Returns true if it just became unreachable. */
@@ -230,7 +286,7 @@ final class Peer {
         }
         // After an outage of two seconds, TCP's next retransmission comes just after the default timeout.
         long patienceMs = sender.limits().prepareTimeoutMs() * 7 / 6;
-        if (unreachable || nowMs - waitingSinceMs < patienceMs) {
+        if (unreachable || nowMs - Math.max(waitingSinceMs, excusedUntilMs) < patienceMs) {
             return false;
         }
         unreachable = true;
@@ -262,7 +318,7 @@ final class Peer {
         return inFlight.isEmpty() && nowMs - lastSentMs >= beatMs;
     }
 
-    private Effect message(Sender sender, List<Mutation> mutations, long nowMs) {
+    private Effect.Send message(Sender sender, List<Mutation> mutations, long nowMs) {
         RecentMutations recentMutations = sender.recentMutations();
         Prepare prepare = new Prepare(
                 sender.nextMessageId(),
@@ -281,7 +337,7 @@ final class Peer {
         if (waitingSinceMs < 0) {
             waitingSinceMs = nowMs;
         }
-        inFlight.put(prepare.messageId(), next - 1);
+        inFlight.put(prepare.messageId(), nowMs);
         return new Effect.Send(node, prepare);
     }
 
@@ -292,6 +348,8 @@ final class Peer {
         RecentMutations recentMutations();
 
         Limits limits();
+
+        LinkState link(HostPort peer);
 
         Configuration configuration();
 

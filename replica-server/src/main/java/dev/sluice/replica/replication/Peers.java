@@ -63,6 +63,33 @@ final class Peers {
         return ackedByAll;
     }
 
+    /** The fullest link for which new writes must wait. */
+    LinkState bottleneck(Peer.Sender sender, long nowMs) {
+        LinkState fullest = LinkState.UNLIMITED;
+        for (Peer peer : byNode.values()) {
+            LinkState link = sender.link(peer.node());
+            if (peer.isCounted() && link.freeBytes() < fullest.freeBytes() && !isSlowAlone(peer, sender, nowMs)) {
+                fullest = link;
+            }
+        }
+        return fullest;
+    }
+
+    /** True if the partition is better off without the peer: enough other members have much faster links. */
+    boolean isSlowAlone(Peer peer, Peer.Sender sender, long nowMs) {
+        LinkState link = sender.link(peer.node());
+        int staying = 1;
+        for (Peer other : byNode.values()) {
+            if (other != peer && other.isMember()) {
+                if (!link.isMuchSlowerThan(sender.link(other.node()), nowMs)) {
+                    return false;
+                }
+                staying++;
+            }
+        }
+        return staying >= Math.max(2, sender.configuration().minReplicaCount());
+    }
+
     boolean isAnyNearlyFull() {
         return byNode.values().stream().anyMatch(Peer::isNearlyFull);
     }

@@ -28,4 +28,13 @@ public record Prepare(
     public Prepare {
         mutations = List.copyOf(mutations);
     }
+
+    /** The estimated size of the mutations. */
+    public long bytes() {
+        long bytes = 0;
+        for (Mutation mutation : mutations) {
+            bytes += RecentMutations.bytesOf(mutation);
+        }
+        return bytes;
+    }
 }

@@ -149,7 +149,7 @@ final class Primary implements Role, Peer.Sender {
         if (refusal != ErrorCode.ERR_OK) {
             return Step.stay(this, new Effect.Refuse(write.token(), refusal));
         }
-        proposals.add(write, timestampUs);
+        proposals.add(write, nowMs, timestampUs);
         return new Step(this, advance(nowMs), "");
     }
 
@@ -320,9 +320,13 @@ final class Primary implements Role, Peer.Sender {
     public Step onTick(long nowMs) {
         List<Effect> effects = new ArrayList<>();
         for (Peer peer : peers.all()) {
+            peer.accountForQueue(link(peer.node()), peers.isSlowAlone(peer, this, nowMs), nowMs);
             if (peer.checkReachable(this, nowMs)) {
                 effects.add(new Effect.Report());
             }
+        }
+        if (!proposals.isEmpty() && peers.bottleneck(this, nowMs).freeBytes() <= 0) {
+            effects.addAll(proposals.refuseOverdue(nowMs));
         }
         effects.addAll(advance(nowMs));
         return new Step(this, effects, "");
@@ -332,7 +336,7 @@ final class Primary implements Role, Peer.Sender {
     private List<Effect> advance(long nowMs) {
         List<Effect> effects = new ArrayList<>();
         commit(effects, nowMs);
-        effects.addAll(proposals.propose(configuration.ballot()));
+        effects.addAll(proposals.propose(configuration.ballot(), peers.bottleneck(this, nowMs)));
         RecentMutations recentMutations = local.recentMutations();
         if (commitPointAtMs >= 0 && nowMs >= commitPointAtMs) {
             commitPointWanted = true;
@@ -385,7 +389,7 @@ final class Primary implements Role, Peer.Sender {
         // A learner that cannot receive the waiting proposals would join only to be removed again.
         long needed = configuration.lacksMembers() ? recentMutations.prepared() : recentMutations.committed();
         for (Peer peer : peers.all()) {
-            if (peer.countIfCaughtUp(needed)) {
+            if (!peer.isMember() && !peers.isSlowAlone(peer, this, nowMs) && peer.countIfCaughtUp(needed)) {
                 effects.add(new Effect.Report());
             }
         }
@@ -423,6 +427,11 @@ final class Primary implements Role, Peer.Sender {
     @Override
     public Limits limits() {
         return local.limits();
+    }
+
+    @Override
+    public LinkState link(HostPort peer) {
+        return local.links().apply(peer);
     }
 
     @Override

@@ -35,7 +35,7 @@ final class Proposals {
 
     /** A queued request. Exactly one of {@code write} and {@code mark} is set. */
     private record Waiting(
-            long token, @Nullable Write write, @Nullable Mark mark) {
+            long token, @Nullable Write write, @Nullable Mark mark, long sinceMs) {
         boolean isEvaluated() {
             return write != null && write.isEvaluated();
         }
@@ -53,14 +53,14 @@ final class Proposals {
         return waiting.size() >= local.limits().writesWaitingMax();
     }
 
-    void add(Write write, long timestampUs) {
-        waiting.addLast(new Waiting(write.token(), write, null));
+    void add(Write write, long nowMs, long timestampUs) {
+        waiting.addLast(new Waiting(write.token(), write, null, nowMs));
         lastTimestampUs = Math.max(lastTimestampUs, timestampUs);
     }
 
     /** Queues a mark. Writes queued earlier precede it in the log. */
     void add(long token, Mark mark, long timestampUs) {
-        waiting.addLast(new Waiting(token, null, mark));
+        waiting.addLast(new Waiting(token, null, mark, 0));
         lastTimestampUs = Math.max(lastTimestampUs, timestampUs);
     }
 
@@ -81,22 +81,29 @@ final class Proposals {
         return writers == null ? List.of() : writers;
     }
 
-    /** Proposes up to the limit of outstanding mutations, and requests evaluation where needed. */
-    List<Effect> propose(Ballot ballot) {
+    /** Proposes up to the limit of outstanding mutations, or only one on a full link, and requests evaluation where needed. */
+    List<Effect> propose(Ballot ballot, LinkState link) {
+        long freeBytes = link.freeBytes();
         List<Effect> effects = new ArrayList<>();
         RecentMutations recentMutations = local.recentMutations();
         while (!waiting.isEmpty()
                 && evaluating.isEmpty()
                 && recentMutations.prepared() - recentMutations.committed()
-                        < local.limits().roundsOutstandingMax()) {
+                        < (freeBytes > 0 ? local.limits().roundsOutstandingMax() : 1)) {
+            long bytesMax = Math.min(
+                    Math.max(freeBytes, link.shareBytes()), local.limits().roundBytesMax());
             Waiting first = waiting.getFirst();
             if (first.mark() != null) {
                 waiting.removeFirst();
                 effects.add(propose(first.mark(), List.of(first.token()), ballot));
             } else if (first.isEvaluated()) {
-                effects.add(propose(takeRound(false), ballot));
+                List<Write> round = takeRound(false, bytesMax);
+                for (Write write : round) {
+                    freeBytes -= write.bytes();
+                }
+                effects.add(propose(round, ballot));
             } else if (recentMutations.prepared() == recentMutations.committed()) {
-                evaluating = takeRound(true);
+                evaluating = takeRound(true, bytesMax);
                 effects.add(new Effect.Evaluate(evaluating));
             } else {
                 break;
@@ -106,7 +113,7 @@ final class Proposals {
     }
 
     /** Dequeues the writes for one mutation. Stops at the next atomic operation unless {@code withAtomic} is set. */
-    private List<Write> takeRound(boolean withAtomic) {
+    private List<Write> takeRound(boolean withAtomic, long bytesMax) {
         List<Write> round = new ArrayList<>();
         long bytes = 0;
         while (!waiting.isEmpty()) {
@@ -114,8 +121,7 @@ final class Proposals {
             Write write = next.write();
             if (write == null
                     || !(withAtomic || next.isEvaluated())
-                    || (!round.isEmpty()
-                            && bytes + write.bytes() > local.limits().roundBytesMax())
+                    || (!round.isEmpty() && bytes + write.bytes() > bytesMax)
                     || (withAtomic && round.size() >= EVALUATED_MAX)) {
                 break;
             }
@@ -140,6 +146,18 @@ final class Proposals {
         long decree = local.recentMutations().prepared() + 1;
         proposed.put(decree, writers);
         return local.recentMutations().append(List.of(new Mutation(decree, ballot, lastTimestampUs, change)));
+    }
+
+    /** Refuses the writes that have waited too long. Replicating them after their clients have given up would only prolong an overload. */
+    List<Effect> refuseOverdue(long nowMs) {
+        Predicate<Waiting> isOverdue = each ->
+                each.write() != null && nowMs - each.sinceMs() > each.write().waitMsMax();
+        List<Effect> effects = waiting.stream()
+                .filter(isOverdue)
+                .<Effect>map(each -> new Effect.Refuse(each.token(), ErrorCode.ERR_CAPACITY_EXCEEDED))
+                .toList();
+        waiting.removeIf(isOverdue);
+        return effects;
     }
 
     /** Fails all requests when the primary steps down. */

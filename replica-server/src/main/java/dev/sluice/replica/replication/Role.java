@@ -5,6 +5,7 @@ import dev.sluice.common.HostPort;
 import dev.sluice.replica.mutation.Change.Mark;
 import dev.sluice.replica.mutation.Mutation;
 import java.util.List;
+import java.util.function.Function;
 
 /**
  * The replication state machine of a replica in one role. Each event is a method; those without a default must be handled by every role.
@@ -98,7 +99,13 @@ public sealed interface Role permits Primary, Secondary, Learner, Inactive, Fail
     }
 
     /** Returns the initial role of a replica opened from disk: inactive until the leader sends a directive. */
+    static Role initial(
+            HostPort self, RecentMutations recentMutations, Limits limits, Function<HostPort, LinkState> links) {
+        return new Inactive(new RoleContext(self, recentMutations, limits, links), Configuration.NONE);
+    }
+
+    /** The same for links that are never full. */
     static Role initial(HostPort self, RecentMutations recentMutations, Limits limits) {
-        return new Inactive(new RoleContext(self, recentMutations, limits), Configuration.NONE);
+        return initial(self, recentMutations, limits, any -> LinkState.UNLIMITED);
     }
 }

@@ -10,19 +10,25 @@ import org.jspecify.annotations.Nullable;
  * @param token identifies the write in the effects that reply to it
  * @param rows null for an atomic operation that is not evaluated yet
  * @param bytes estimated size of the rows
+ * @param waitMsMax how long the write may wait for a full link before it is refused
  */
-public record Write(long token, @Nullable List<RowChange> rows, long bytes) {
+public record Write(long token, @Nullable List<RowChange> rows, long bytes, long waitMsMax) {
+
     public Write {
         rows = rows == null ? null : List.copyOf(rows);
     }
 
     public Write(long token, List<RowChange> rows) {
-        this(token, rows, bytesOf(rows));
+        this(token, rows, bytesOf(rows), Long.MAX_VALUE);
     }
 
     /** Creates an atomic operation. {@link Effect.Evaluate} computes its rows once all earlier mutations are applied. */
     public static Write toBeEvaluated(long token, long bytes) {
-        return new Write(token, null, bytes);
+        return new Write(token, null, bytes, Long.MAX_VALUE);
+    }
+
+    public Write withWaitMsMax(long ms) {
+        return new Write(token, rows, bytes, ms);
     }
 
     boolean isEvaluated() {

@@ -8,7 +8,6 @@ import dev.sluice.common.rpc.DataRpcs;
 import dev.sluice.common.rpc.LimitExceededException;
 import dev.sluice.common.rpc.Responder;
 import dev.sluice.common.rpc.RpcHandlers;
-import dev.sluice.common.rpc.WriteStamp;
 import dev.sluice.replica.atomic.AtomicWrite;
 import dev.sluice.replica.atomic.Check;
 import dev.sluice.replica.atomic.CheckedWrite;
@@ -16,6 +15,7 @@ import dev.sluice.replica.atomic.CheckedWrite.Then;
 import dev.sluice.replica.atomic.Increment;
 import dev.sluice.replica.atomic.Outcome;
 import dev.sluice.replica.driver.Replica;
+import dev.sluice.replica.driver.WriteOrigin;
 import dev.sluice.replica.traffic.RequestKind;
 import dev.sluice.wire.Blob;
 import dev.sluice.wire.data.CheckAndMutateRequest;
@@ -63,7 +63,11 @@ final class AtomicHandlers {
     }
 
     private void incr(
-            Replica replica, WriteStamp stamp, AppRules rules, IncrRequest request, Responder<IncrResponse> responder) {
+            Replica replica,
+            WriteOrigin origin,
+            AppRules rules,
+            IncrRequest request,
+            Responder<IncrResponse> responder) {
         byte[] key = request.getKey().bytes();
         if (!StoredKey.mayBeWritten(key)) {
             responder.reply(incremented(replica, StatusCode.INVALID_ARGUMENT, 0, WriteHandlers.NO_DECREE));
@@ -72,7 +76,7 @@ final class AtomicHandlers {
         Increment increment = new Increment(key, request.getIncrement(), request.getExpireTsSeconds(), rules.values());
         write(
                 replica,
-                stamp,
+                origin,
                 increment,
                 responder,
                 decree -> incremented(replica, errorOf(increment.outcome()), increment.newValue(), decree));
@@ -80,7 +84,7 @@ final class AtomicHandlers {
 
     private void checkAndSet(
             Replica replica,
-            WriteStamp stamp,
+            WriteOrigin origin,
             AppRules rules,
             CheckAndSetRequest request,
             Responder<CheckAndSetResponse> responder) {
@@ -103,7 +107,7 @@ final class AtomicHandlers {
                 request.isReturnCheckValue() ? reply::reserve : null);
         write(
                 replica,
-                stamp,
+                origin,
                 operation,
                 reply,
                 decree -> checked(replica, operation, request.isReturnCheckValue(), decree));
@@ -111,7 +115,7 @@ final class AtomicHandlers {
 
     private void checkAndMutate(
             Replica replica,
-            WriteStamp stamp,
+            WriteOrigin origin,
             AppRules rules,
             CheckAndMutateRequest request,
             Responder<CheckAndMutateResponse> responder) {
@@ -135,7 +139,7 @@ final class AtomicHandlers {
                 request.isReturnCheckValue() ? reply::reserve : null);
         write(
                 replica,
-                stamp,
+                origin,
                 operation,
                 reply,
                 decree -> mutated(checked(replica, operation, request.isReturnCheckValue(), decree)));
@@ -150,8 +154,8 @@ final class AtomicHandlers {
     }
 
     private static <R> void write(
-            Replica replica, WriteStamp stamp, AtomicWrite operation, Responder<R> responder, LongFunction<R> reply) {
-        replica.write(operation, stamp, (decree, error) -> {
+            Replica replica, WriteOrigin origin, AtomicWrite operation, Responder<R> responder, LongFunction<R> reply) {
+        replica.write(operation, origin, (decree, error) -> {
             if (decree == null) {
                 responder.fail(error);
             } else {

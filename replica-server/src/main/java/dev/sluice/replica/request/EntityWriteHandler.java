@@ -10,11 +10,11 @@ import dev.sluice.common.rpc.LimitExceededException;
 import dev.sluice.common.rpc.Responder;
 import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.rpc.RpcHandlers.Access;
-import dev.sluice.common.rpc.WriteStamp;
 import dev.sluice.common.time.Clock;
 import dev.sluice.replica.atomic.EntityWrite;
 import dev.sluice.replica.atomic.ExpiryRules;
 import dev.sluice.replica.driver.Replica;
+import dev.sluice.replica.driver.WriteOrigin;
 import dev.sluice.replica.traffic.RequestKind;
 import dev.sluice.wire.data.EntityOperation;
 import dev.sluice.wire.data.WriteEntitiesResponse;
@@ -43,14 +43,14 @@ record EntityWriteHandler(Function<Gpid, Executor> reads, Clock clock) {
                     operations.stream().anyMatch(EntityOperations::addsData));
             WriteHandlers.Admitted admitted = writes.admit(demand, header, request, responder);
             if (admitted != null) {
-                write(admitted, header.stamp(), operations, deadlineMs, responder);
+                write(admitted, WriteOrigin.of(header), operations, deadlineMs, responder);
             }
         });
     }
 
     private void write(
             WriteHandlers.Admitted admitted,
-            WriteStamp stamp,
+            WriteOrigin origin,
             List<EntityOperation> operations,
             long deadlineMs,
             Responder<WriteEntitiesResponse> responder) {
@@ -73,7 +73,7 @@ record EntityWriteHandler(Function<Gpid, Executor> reads, Clock clock) {
         EntityWrite write = new EntityWrite(operations, rules.values(), expiry, responder::reserveReplyBytes);
         operations.forEach(each -> count(replica, each));
         responder.chargeRequestBytes(write.queuedBytesMax());
-        replica.write(write, stamp, reads.apply(replica.gpid()), deadlineMs, (decree, error) -> {
+        replica.write(write, origin, reads.apply(replica.gpid()), deadlineMs, (decree, error) -> {
             LimitExceededException refusal = write.refusal();
             if (refusal != null) {
                 responder.fail(refusal);

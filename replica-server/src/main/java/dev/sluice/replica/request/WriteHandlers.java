@@ -10,10 +10,10 @@ import dev.sluice.common.rpc.Responder;
 import dev.sluice.common.rpc.Rpc;
 import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.rpc.RpcHandlers.Access;
-import dev.sluice.common.rpc.WriteStamp;
 import dev.sluice.common.security.AppLimits;
 import dev.sluice.common.time.Clock;
 import dev.sluice.replica.driver.Replica;
+import dev.sluice.replica.driver.WriteOrigin;
 import dev.sluice.replica.mutation.Change.RowChange;
 import dev.sluice.replica.traffic.RequestKind;
 import dev.sluice.wire.Blob;
@@ -59,7 +59,7 @@ final class WriteHandlers {
 
     /** Executes an admitted write. */
     interface Writing<Q, R> {
-        void write(Replica replica, WriteStamp stamp, AppRules rules, Q request, Responder<R> responder);
+        void write(Replica replica, WriteOrigin origin, AppRules rules, Q request, Responder<R> responder);
     }
 
     void register(RpcHandlers handlers) {
@@ -90,7 +90,7 @@ final class WriteHandlers {
                 Replica replica = admitted.replica();
                 gates.applyVerdict(replica, admitted.throttled(), responder, false, () -> {
                     replica.requests().onWrite(kind, header.bodyBytes());
-                    writing.write(replica, header.stamp(), admitted.rules(), request, responder);
+                    writing.write(replica, WriteOrigin.of(header), admitted.rules(), request, responder);
                 });
             }
         });
@@ -162,7 +162,7 @@ final class WriteHandlers {
 
     private void put(
             Replica replica,
-            WriteStamp stamp,
+            WriteOrigin origin,
             AppRules rules,
             UpdateRequest request,
             Responder<UpdateResponse> responder) {
@@ -175,21 +175,21 @@ final class WriteHandlers {
                 .stored(request.getExpireTsSeconds(), request.getValue().bytes(), clock.wallMs());
         write(
                 replica,
-                stamp,
+                origin,
                 List.of(new RowChange(key, stored)),
                 responder,
                 decree -> update(replica, StatusCode.OK, decree));
     }
 
     private void remove(
-            Replica replica, WriteStamp stamp, AppRules rules, Blob request, Responder<UpdateResponse> responder) {
+            Replica replica, WriteOrigin origin, AppRules rules, Blob request, Responder<UpdateResponse> responder) {
         if (!StoredKey.isValid(request.bytes())) {
             responder.reply(update(replica, StatusCode.INVALID_ARGUMENT, NO_DECREE));
             return;
         }
         write(
                 replica,
-                stamp,
+                origin,
                 List.of(new RowChange(request.bytes(), null)),
                 responder,
                 decree -> update(replica, StatusCode.OK, decree));
@@ -197,7 +197,7 @@ final class WriteHandlers {
 
     private void multiPut(
             Replica replica,
-            WriteStamp stamp,
+            WriteOrigin origin,
             AppRules rules,
             MultiPutRequest request,
             Responder<UpdateResponse> responder) {
@@ -214,12 +214,12 @@ final class WriteHandlers {
                     StoredKey.of(hashKey, pair.getKey().bytes()),
                     rules.values().stored(request.getExpireTsSeconds(), value, wallMs)));
         }
-        write(replica, stamp, rows, responder, decree -> update(replica, StatusCode.OK, decree));
+        write(replica, origin, rows, responder, decree -> update(replica, StatusCode.OK, decree));
     }
 
     private void multiRemove(
             Replica replica,
-            WriteStamp stamp,
+            WriteOrigin origin,
             AppRules rules,
             MultiRemoveRequest request,
             Responder<MultiRemoveResponse> responder) {
@@ -233,12 +233,12 @@ final class WriteHandlers {
         for (Blob sortKey : request.getSortKeys()) {
             rows.add(new RowChange(StoredKey.of(hashKey, sortKey.bytes()), null));
         }
-        write(replica, stamp, rows, responder, decree -> removed(replica, StatusCode.OK, count, decree));
+        write(replica, origin, rows, responder, decree -> removed(replica, StatusCode.OK, count, decree));
     }
 
     private static <R> void write(
-            Replica replica, WriteStamp stamp, List<RowChange> rows, Responder<R> responder, LongFunction<R> reply) {
-        replica.write(rows, stamp, (decree, error) -> {
+            Replica replica, WriteOrigin origin, List<RowChange> rows, Responder<R> responder, LongFunction<R> reply) {
+        replica.write(rows, origin, (decree, error) -> {
             if (decree == null) {
                 responder.fail(error);
             } else {

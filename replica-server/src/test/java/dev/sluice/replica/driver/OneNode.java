@@ -11,7 +11,6 @@ import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.common.rpc.Responder;
 import dev.sluice.common.rpc.RpcClient;
 import dev.sluice.common.rpc.Wire;
-import dev.sluice.common.rpc.WriteStamp;
 import dev.sluice.common.time.testing.VirtualTime;
 import dev.sluice.replica.atomic.AtomicWrite;
 import dev.sluice.replica.atomic.RowReader;
@@ -229,6 +228,7 @@ public final class OneNode implements Replicas.Listener {
                 () -> FormatVersions.NEWEST,
                 agreedClock,
                 network,
+                new PrepareSender(network),
                 storage,
                 learning,
                 background,
@@ -291,7 +291,7 @@ public final class OneNode implements Replicas.Listener {
     /** Writes a row and returns the error code. */
     public ErrorCode put(Gpid gpid, byte[] key, byte[] value) {
         ErrorCode[] answer = {ErrorCode.ERR_TIMEOUT};
-        replica(gpid).write(List.of(new RowChange(key, value)), WriteStamp.NONE, (decree, error) -> answer[0] = error);
+        replica(gpid).write(List.of(new RowChange(key, value)), WriteOrigin.NONE, (decree, error) -> answer[0] = error);
         time.advance(200);
         return answer[0];
     }
@@ -310,7 +310,7 @@ public final class OneNode implements Replicas.Listener {
             }
         };
         ErrorCode[] answer = {ErrorCode.ERR_TIMEOUT};
-        replica(gpid).write(operation, WriteStamp.NONE, (decree, error) -> answer[0] = error);
+        replica(gpid).write(operation, WriteOrigin.NONE, (decree, error) -> answer[0] = error);
         time.advance(200);
         return answer[0];
     }

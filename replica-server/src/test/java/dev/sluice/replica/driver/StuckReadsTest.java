@@ -10,7 +10,6 @@ import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.data.ValueFormat;
 import dev.sluice.common.rpc.DataRpcs;
 import dev.sluice.common.rpc.Wire;
-import dev.sluice.common.rpc.WriteStamp;
 import dev.sluice.replica.atomic.Increment;
 import dev.sluice.replica.atomic.TableValueCodec;
 import dev.sluice.replica.disk.DiskWatch;
@@ -162,7 +161,7 @@ class StuckReadsTest {
 
     private Increment increment(List<ErrorCode> answers) {
         Increment increment = new Increment(KEY, 1, 0, new TableValueCodec(ValueFormat.V1, 0));
-        node.replica(P).write(increment, WriteStamp.NONE, (decree, error) -> answers.add(error));
+        node.replica(P).write(increment, WriteOrigin.NONE, (decree, error) -> answers.add(error));
         node.time.advance(200);
         return increment;
     }

@@ -74,6 +74,19 @@ class LearnRequesterTest {
         assertThat(primary.lastBallot).isEqualTo(4);
     }
 
+    @Test
+    void aReplyThatCameTooLateGetsMoreTime() throws IOException {
+        OneNode node = new OneNode(OneNode.DISK1);
+        node.network = primary;
+        node.restart(false, false, OneNode.DISK1);
+        learn(node, 3, 7);
+
+        primary.lessons.get(0).completeExceptionally(new RpcException(ErrorCode.ERR_TIMEOUT, "queued"));
+        node.time.advance(1_000);
+
+        assertThat(primary.timeoutsMs).containsExactly(60_000, 120_000);
+    }
+
     private static void learn(OneNode node, long ballot, long signature) {
         learn(node, GPID, ballot, signature, List.of());
     }
@@ -100,6 +113,7 @@ class LearnRequesterTest {
         private final List<CompletableFuture<TBase<?, ?>>> lessons = new ArrayList<>();
         private final List<CompletableFuture<TBase<?, ?>>> chunks = new ArrayList<>();
         private final List<Gpid> withSlot = new ArrayList<>();
+        private final List<Integer> timeoutsMs = new ArrayList<>();
         private long lastBallot;
 
         @Override
@@ -108,6 +122,7 @@ class LearnRequesterTest {
                 HostPort target, Rpc<Q, R> rpc, RequestHeader header, Q request) {
             CompletableFuture<TBase<?, ?>> answer = new CompletableFuture<>();
             (rpc.equals(InternalRpcs.LEARN) ? lessons : chunks).add(answer);
+            timeoutsMs.add(header.timeoutMs());
             if (request instanceof LearnRequest learn && learn.isHasSlot()) {
                 withSlot.add(Wire.gpid(learn.getGpid()));
                 lastBallot = learn.getBallot();

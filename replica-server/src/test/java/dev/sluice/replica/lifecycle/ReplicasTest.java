@@ -24,6 +24,7 @@ import dev.sluice.replica.disk.FileDescriptorBudget;
 import dev.sluice.replica.driver.NoLoads;
 import dev.sluice.replica.driver.NoNetwork;
 import dev.sluice.replica.driver.OneNode;
+import dev.sluice.replica.driver.PrepareSender;
 import dev.sluice.replica.driver.ReplicaLoads;
 import dev.sluice.replica.driver.ReplicaServices;
 import dev.sluice.replica.engine.EngineFactory;
@@ -275,6 +276,7 @@ public final class ReplicasTest {
                 () -> FormatVersions.NEWEST,
                 confirmed(clock),
                 new NoNetwork(),
+                new PrepareSender(new NoNetwork()),
                 storage,
                 learning,
                 background,

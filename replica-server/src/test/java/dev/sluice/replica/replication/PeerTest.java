@@ -85,6 +85,22 @@ final class PeerTest {
         assertThat(pauses).containsExactly(new Effect.Wake(10), new Effect.Wake(15));
     }
 
+    @Test
+    void theMutationsOfASlowLearnReplyAreNotSentAgainAsPrepares() {
+        Peer learner = Peer.learner(catchUpRequest(4, false), 101, null);
+        learner.onAnswer(answerTo(learner.send(primary, 0), Outcome.GAP, 4), 0);
+
+        List<Effect> meanwhile = learner.send(primary, 0);
+        learner.onAnswer(answerTo(meanwhile, Outcome.OK, 100), 0);
+
+        assertThat(mutationsOf(meanwhile)).isEmpty();
+        assertThat(mutationsOf(learner.send(primary, 0))).containsExactly(mutation(101));
+    }
+
+    private static List<Mutation> mutationsOf(List<Effect> sent) {
+        return ((Effect.Send) sent.get(0)).prepare().mutations();
+    }
+
     private static PrepareAnswer answerTo(List<Effect> sent, Outcome outcome, long lastPrepared) {
         return new PrepareAnswer(
                 ((Effect.Send) sent.get(0)).prepare().messageId(), outcome, new Ballot(5), lastPrepared, 0);
@@ -99,6 +115,11 @@ final class PeerTest {
         @Override
         public Configuration configuration() {
             return new Configuration(new Ballot(5), self, List.of(LEARNER), List.of(), 1);
+        }
+
+        @Override
+        public LinkState link(HostPort peer) {
+            return LinkState.UNLIMITED;
         }
 
         @Override

@@ -48,6 +48,7 @@ abstract class ScriptedGroup {
     private final Map<HostPort, Replica> replicas = new TreeMap<>();
     private final Map<Long, Request> requests = new HashMap<>();
     private final Map<Long, Consumer<PrepareAnswer>> prepares = new HashMap<>();
+    private final Map<HostPort, PrepareLink> otherTraffic = new HashMap<>();
     private long nowMs = 100_000;
     private long lastId;
 
@@ -67,6 +68,15 @@ abstract class ScriptedGroup {
 
     final Directive ballot(long ballot, Replica primary, Replica... secondaries) {
         return new Directive(ballot, primary, secondaries);
+    }
+
+    /** The link to a server. It shows only what the test sends for other partitions. */
+    final PrepareLink linkTo(HostPort server) {
+        return otherTraffic.computeIfAbsent(server, any -> new PrepareLink());
+    }
+
+    final long nowMs() {
+        return nowMs;
     }
 
     /** Advances the time. A replica gets a tick every 100 ms, and when it has asked for one. */
@@ -261,7 +271,11 @@ abstract class ScriptedGroup {
 
         private Replica(String name) {
             address = new HostPort(name, 1);
-            role = Role.initial(address, new RecentMutations(LIMITS, 0, List.of(), 0), LIMITS);
+            role = Role.initial(
+                    address,
+                    new RecentMutations(LIMITS, 0, List.of(), 0),
+                    LIMITS,
+                    to -> linkTo(to).state());
             replicas.put(address, this);
         }
 
@@ -294,7 +308,12 @@ abstract class ScriptedGroup {
         }
 
         Request write(String row) {
-            return request(token -> role.onWrite(writeOf(token, row), nowMs, token + clockOffsetUs));
+            return write(row, Long.MAX_VALUE);
+        }
+
+        Request write(String row, long waitMsMax) {
+            return request(
+                    token -> role.onWrite(writeOf(token, row).withWaitMsMax(waitMsMax), nowMs, token + clockOffsetUs));
         }
 
         /** Writes the rows 1 to {@code count}. */

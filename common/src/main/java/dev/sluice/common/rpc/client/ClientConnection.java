@@ -116,16 +116,6 @@ final class ClientConnection extends ByteToMessageDecoder {
                 end(failure("cannot connect: " + done.cause().getMessage()));
             }
         });
-        if (helloDesk != null) {
-            loop.schedule(
-                    () -> {
-                        if (!ready) {
-                            close(failure("no reply to the handshake within " + limits.connectTimeoutMs() + " ms"));
-                        }
-                    },
-                    limits.connectTimeoutMs(),
-                    TimeUnit.MILLISECONDS);
-        }
     }
 
     /** Closes the connection and passes the reason to {@link User#onClosed}. Runs on the event loop. */
@@ -196,6 +186,16 @@ final class ClientConnection extends ByteToMessageDecoder {
             MessageCodec.writeRequest(
                     out, RequestHeader.toServer(limits.connectTimeoutMs()), InternalRpcs.HELLO, helloDesk.hello());
             ctx.writeAndFlush(out, ctx.voidPromise());
+            ctx.executor()
+                    .schedule(
+                            () -> {
+                                if (!ready) {
+                                    close(failure(
+                                            "no reply to the handshake within " + limits.connectTimeoutMs() + " ms"));
+                                }
+                            },
+                            limits.connectTimeoutMs(),
+                            TimeUnit.MILLISECONDS);
         }
     }
 

@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The Netty implementation of {@link RpcClient}.
  *
- * <p>Each target has one connection for client RPCs and one, which starts with a hello, for {@link InternalRpcs}. A lost connection is
- * reopened by the next request.
+ * <p>Each target has one connection for client RPCs and two, which start with a hello, for prepares and the other {@link InternalRpcs}. A lost
+ * connection is reopened by the next request.
  */
 public class NettyRpcClient implements RpcClient {
     private final RpcIo io;
@@ -45,8 +45,8 @@ public class NettyRpcClient implements RpcClient {
     private volatile boolean closed;
     private volatile ClusterCheck expected = ClusterCheck.NONE;
 
-    /** Identifies a connection. {@code greeted} selects the one that starts with a hello. */
-    record Key(HostPort target, boolean greeted) {}
+    /** Identifies a connection. {@code greeted} selects one that starts with a hello. */
+    record Key(HostPort target, boolean greeted, boolean isForPrepares) {}
 
     /**
      * @param identity supplies this server's identity for the hello of each connection; null for a plain client, which cannot send {@link
@@ -114,7 +114,7 @@ public class NettyRpcClient implements RpcClient {
         if (onSilence != null && silenceMs < header.timeoutMs()) {
             call.onSilence(now + TimeUnit.MILLISECONDS.toNanos(silenceMs), onSilence);
         }
-        submit(call, new Key(target, greeted));
+        submit(call, new Key(target, greeted, InternalRpcs.hasOwnConnection(rpc)));
         return future;
     }
 

@@ -7,10 +7,14 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.DataRpcs;
 import dev.sluice.common.rpc.RpcException;
 import dev.sluice.common.rpc.RpcLimits;
+import dev.sluice.common.rpc.ServerIdentity;
+import dev.sluice.common.rpc.codec.ReplyFrame;
+import dev.sluice.common.rpc.transport.HelloHandshake;
 import dev.sluice.common.rpc.transport.RpcIo;
 import dev.sluice.wire.data.ReadResponse;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
@@ -18,6 +22,8 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.util.ReferenceCountUtil;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -30,7 +36,7 @@ class CallConnectionTest {
                 NettyRpcClient client = new NettyRpcClient(io, null, RpcLimits.DEFAULT)) {
             HostPort address = new HostPort("127.0.0.1", silent.getLocalPort());
             CallConnection connection = new CallConnection(
-                    client, new NettyRpcClient.Key(address, false), null, RpcLimits.DEFAULT, null, io);
+                    client, new NettyRpcClient.Key(address, false, false), null, RpcLimits.DEFAULT, null, io);
             EmbeddedChannel losing = new EmbeddedChannel(new ChannelOutboundHandlerAdapter() {
                 @Override
                 public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
@@ -52,6 +58,43 @@ class CallConnectionTest {
 
             assertThat(reply).isCompletedExceptionally();
             assertThat(frame.refCnt()).isZero();
+        }
+    }
+
+    @Test
+    void theHelloHasItsOwnTimeoutFromTheEndOfTheConnect() {
+        HostPort address = new HostPort("127.0.0.1", 1);
+        HelloHandshake hello = new HelloHandshake(() -> new ServerIdentity("c1", address, 1));
+        Closings user = new Closings(new ArrayList<>());
+        EmbeddedChannel channel = new EmbeddedChannel();
+        channel.freezeTime();
+        channel.pipeline().addLast(new ClientConnection(address, hello, RpcLimits.DEFAULT, null, user));
+        channel.advanceTimeBy(2, TimeUnit.SECONDS);
+        channel.pipeline().fireChannelActive();
+
+        channel.advanceTimeBy(2, TimeUnit.SECONDS);
+        channel.runPendingTasks();
+        assertThat(user.reasons()).isEmpty();
+
+        channel.advanceTimeBy(1, TimeUnit.SECONDS);
+        channel.runPendingTasks();
+        assertThat(user.reasons()).hasSize(1);
+        channel.finishAndReleaseAll();
+    }
+
+    private record Closings(List<RpcException> reasons) implements ClientConnection.User {
+        @Override
+        public void onReady(Channel channel) {}
+
+        @Override
+        public void onReply(ReplyFrame reply) {}
+
+        @Override
+        public void onWritable() {}
+
+        @Override
+        public void onClosed(RpcException why) {
+            reasons.add(why);
         }
     }
 }

@@ -33,6 +33,7 @@ import dev.sluice.wire.internal.LearnEndRequest;
 import dev.sluice.wire.internal.NodeStreamDown;
 import dev.sluice.wire.internal.NodeStreamUp;
 import dev.sluice.wire.internal.NodeWelcome;
+import dev.sluice.wire.internal.PrepareRequest;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
@@ -105,6 +106,7 @@ class HelloAndStreamTest {
                     callers.add(caller);
                     responder.reply(new LearnEndReply(Wire.error(ErrorCode.ERR_OK)));
                 })
+                .on(InternalRpcs.PREPARE, Access.SERVERS, (caller, header, request, responder) -> callers.add(caller))
                 .onStream(InternalRpcs.NODE_STREAM, Access.SERVERS, (caller, stream) -> {
                     Heard<NodeStreamUp> heard = new Heard<>();
                     accepted.add(new Accepted(caller, stream, heard));
@@ -127,6 +129,22 @@ class HelloAndStreamTest {
         client.close();
         server.close();
         io.close();
+    }
+
+    @Test
+    void preparesHaveTheirOwnConnection() throws Exception {
+        HostPort target = server.address();
+        RequestHeader header = RequestHeader.toServer(PATIENCE_MS);
+        client.call(target, InternalRpcs.LEARN_END, header, ENDED).get();
+        PrepareRequest prepare = new PrepareRequest()
+                .setGpid(ENDED.getGpid())
+                .setPrimary(Wire.address(ALICE))
+                .setMutations(List.of());
+
+        var unused = client.call(target, InternalRpcs.PREPARE, header, prepare);
+
+        Caller first = callers.take();
+        assertThat(callers.take()).isNotEqualTo(first);
     }
 
     @Test

@@ -1,0 +1,102 @@
+package dev.sluice.replica.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+final class PrepareLinkTest {
+    private final PrepareLink link = new PrepareLink();
+
+    @ParameterizedTest
+    @CsvSource({"20, 1100000, 1400000", "25000, 30000000, 34000000"})
+    void theWindowIsHalfASecondOfTrafficUpToALimit(long megabits, long bytesMin, long bytesMax) {
+        for (long nowMs = 0; nowMs < 3_000; nowMs += 10) {
+            link.onAnswered(link.onSent(1_250 * megabits, nowMs), nowMs + 10);
+        }
+
+        assertThat(link.state().freeBytes()).isBetween(bytesMin, bytesMax);
+    }
+
+    @Test
+    void anIdleLinkForgetsItsWindow() {
+        link.onAnswered(link.onSent(10_000_000, 0), 10);
+
+        link.onSent(100_000, 60_000);
+
+        assertThat(link.state().freeBytes()).isNegative();
+    }
+
+    @Test
+    void aHungReplicaDoesNotKeepTheLinkFull() {
+        PrepareLink.Sent hung = link.onSent(1_000_000, 0);
+        link.onAnswered(link.onSent(10, 0), 5);
+        LinkState free = link.state();
+
+        link.onFailed(hung, 5);
+
+        assertThat(free.freeBytes()).isPositive();
+        assertThat(link.state()).isEqualTo(free);
+    }
+
+    @Test
+    void aFailedPrepareFreesItsBytes() {
+        long before = link.state().freeBytes();
+
+        link.onFailed(link.onSent(1_000_000, 0), 5);
+
+        assertThat(link.state().freeBytes()).isEqualTo(before);
+    }
+
+    @Test
+    void busyPartitionsShareTheWindow() {
+        link.onAnswered(link.onSent(1_000_000, 0), 0);
+
+        IntStream.range(0, 9).forEach(partition -> link.onSent(200_000, 0));
+
+        assertThat(link.state().shareBytes()).isEqualTo(100_000);
+    }
+
+    @Test
+    void aQueuedPrepareIsNotRepeatedBeforeASlowLinkCanHaveDeliveredIt() {
+        assertThat(link.onSent(2_000, 0).transferMsMax()).isLessThan(50);
+        link.onSent(1_000_000, 0);
+        assertThat(link.onSent(10, 0).transferMsMax()).isBetween(8_000L, 30_000L);
+    }
+
+    /** Each link has carried 200 KB in the given times, and this one has been busy with another 200 KB for {@code waitMs}. */
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # this link, the other, waitMs, much slower
+            800,  80,     300, true
+            800,  80,     100, false
+            300,  80,     300, false
+            2,    2,      300, true
+            ,     80,     300, false
+            ,     80,     500, true
+            800,  ,      3000, false
+            800,  2 700,  800, false
+            800,  2 200,  800, true
+            """)
+    void linksAreComparedByTheirRates(@Nullable String ownMs, @Nullable String otherMs, long waitMs, boolean isSlower) {
+        PrepareLink own = carried(ownMs);
+        own.onSent(200_000, 10_000);
+
+        assertThat(own.state().isMuchSlowerThan(carried(otherMs).state(), 10_000 + waitMs))
+                .isEqualTo(isSlower);
+    }
+
+    private static PrepareLink carried(@Nullable String timesMs) {
+        PrepareLink link = new PrepareLink();
+        long nowMs = 1_000;
+        for (String ms : timesMs == null ? new String[0] : timesMs.split(" ", -1)) {
+            PrepareLink.Sent sent = link.onSent(200_000, nowMs);
+            nowMs += Long.parseLong(ms);
+            link.onAnswered(sent, nowMs);
+        }
+        return link;
+    }
+}
