@@ -233,6 +233,7 @@ With -pl or -Dtest=, it builds with all checkers, and selects from all tests tha
   --mutate=NAME     run the mutation tests of one package or class, such as replica.history or replica.history.KeepRule
   --explore[=SEED]  run randomized tests with new seeds; SEED repeats such a run
   --tries=FACTOR    multiply the tries of every property test
+  --install         only install the programs that the long tests need
 END
   echo "Parts: ${soak_part_names[*]}" | fold -s -w 120
 }
@@ -484,6 +485,10 @@ run_tests() {
   while [ $# -gt 0 ]; do
     case "$1" in
       -h | --help) test_usage && return ;;
+      --install)
+        prepare_programs
+        return
+        ;;
       --quick | --long | --all | --soak | --soak=* | --mutate | --mutate=*)
         [ "$mode" = --short ] || die "$mode and $1: give only one of --quick, --long, --all, --soak and --mutate"
         mode=${1%%=*}

@@ -125,6 +125,17 @@ class TestCommandTest {
     }
 
     @Test
+    void installingBuildsNothingAndFailsOnlyInCi() throws Exception {
+        Result result = run(PASSED, 0, "--install");
+
+        assertThat(result.lines).anyMatch(line -> line.contains("installing pyarrow"));
+        assertThat(result.mavenArguments()).isEmpty();
+        assertThat(result.code).isZero();
+        isCi = true;
+        assertThat(run(PASSED, 0, "--install").code).isOne();
+    }
+
+    @Test
     void theReportsOfAnEarlierRunDoNotCount() throws Exception {
         Path reports = Files.createDirectories(home.resolve("bulkload/core/target/surefire-reports"));
         Files.writeString(reports.resolve("TEST-old.xml"), FAILED);
