@@ -22,10 +22,12 @@ public final class InstalledPackage implements AutoCloseable {
             # Tests run in several processes, and the checkout has one staging directory.
             exec 9>"$home/dist/target/archive.lock"
             flock 9
-            make_archive "$version test" "$PWD/sluice.tar.gz"
+            # The archive is unpacked immediately, so compressing it would only cost time.
+            gzip() { cat; }
+            make_archive "$version test" "$PWD/sluice.tar"
             mkdir opt
-            tar xzf sluice.tar.gz -C opt --strip-components=1
-            rm sluice.tar.gz
+            tar xf sluice.tar -C opt --strip-components=1
+            rm sluice.tar
             """;
 
     private final Path directory;

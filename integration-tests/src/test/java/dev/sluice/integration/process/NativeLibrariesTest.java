@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
@@ -80,6 +81,7 @@ final class NativeLibrariesTest {
     private static List<? extends ZipEntry> libraries(Path jar, String platform) throws IOException {
         try (ZipFile zip = new ZipFile(jar.toFile())) {
             return zip.stream()
+                    .filter(entry -> entry.getName().toLowerCase(Locale.ROOT).endsWith(".so"))
                     .filter(entry -> entry.getName()
                             .matches("(?i)(?!.*(musl|android|bsd|sunos|solaris|win32)).*(" + platform + ").*\\.so"))
                     .toList();
