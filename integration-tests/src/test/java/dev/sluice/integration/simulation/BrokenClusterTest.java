@@ -77,7 +77,7 @@ final class BrokenClusterTest {
      */
     @Test
     void checkingTheLeaseBeforeInsteadOfAfterTheReadIsCaught() {
-        assertCaught(new BugInjection() {
+        assertCaught(11, new BugInjection() {
             @Override
             public RpcHandlers handlersOf(SimulatedNode node, RpcHandlers handlers) {
                 LeaseSeen seen = new LeaseSeen(node);
@@ -155,7 +155,7 @@ final class BrokenClusterTest {
 
     @Test
     void switchingAPrimaryWithoutHandoverIsCaught() {
-        assertCaught(new BugInjection() {
+        assertCaught(10, new BugInjection() {
             @Override
             public void onReady(Cluster cluster) {
                 cluster.world().time().schedule(1_500, () -> {
@@ -170,7 +170,7 @@ final class BrokenClusterTest {
     void replayingAnIncrementAsAnOperationIsCaught() {
         // A node is equal only to itself.
         Map<SimulatedNode, Map<Path, Deque<ReplayedIncrements.Increment>>> tails = new HashMap<>();
-        assertCaught(new BugInjection() {
+        assertCaught(14, new BugInjection() {
             @Override
             public EngineFactory enginesOf(SimulatedNode node, EngineFactory engines) {
                 return new ReplayedIncrements(engines, tails.computeIfAbsent(node, each -> new HashMap<>()));
@@ -181,7 +181,8 @@ final class BrokenClusterTest {
     /** The engines stay correct, so only the client histories can reveal this bug, and only if they include the loads. */
     @Test
     void answeringFromACacheThatAPublishDoesNotEmptyIsCaught() {
-        int seed = 0;
+        // The search starts at a seed that has revealed the bug.
+        int seed = 10;
         String failure = failureOf(seed, false);
         while (failure.isEmpty() && seed < SEEDS_MAX) {
             seed++;
@@ -298,7 +299,11 @@ final class BrokenClusterTest {
         assertCaught(0, sabotage);
     }
 
-    /** Asserts that client histories alone reveal the bug, with the internal invariant checks disabled. */
+    /**
+     * Asserts that client histories alone reveal the bug, with the internal invariant checks disabled.
+     *
+     * @param firstSeed where the search starts; the seed that an earlier run printed makes it short
+     */
     private static void assertCaught(int firstSeed, BugInjection sabotage) {
         Optional<String> caught = Optional.empty();
         int seed = firstSeed;
