@@ -26,6 +26,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** With hedged reads, no read fails while a primary is paused or killed, although the failover outlasts the timeout. */
 @Tag("long")
+@Tag("soak")
+@Tag("extended")
 final class HedgedReadsTest {
     private static final int TIMEOUT_MS = 3_000;
     private static final List<RowKey> KEYS = IntStream.range(0, 20)

@@ -24,6 +24,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Copies and moves the data of real replica servers that have the only replica of an app. */
 @Tag("long")
+@Tag("soak")
+@Tag("extended")
 final class IdentityTest {
     private static final String APP = "single";
     private static final Duration PATIENCE = Duration.ofMinutes(2);
