@@ -218,7 +218,7 @@ final class FlowControlTest {
 
     static LongStream seeds() {
         long first = Long.getLong("sluice.seeds.first", 0);
-        return LongStream.range(first, first + Effort.seeds(8, 200));
+        return LongStream.range(first, first + Effort.seeds(3, 200));
     }
 
     @ParameterizedTest

@@ -8,6 +8,7 @@ import dev.sluice.common.HostPort;
 import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.Readiness;
+import dev.sluice.testing.Effort;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -40,7 +41,7 @@ final class FirstWriteTest {
         try (Onebox onebox = Onebox.start(layout);
                 SluiceClient administrator = SluiceClient.connect(layout.metaServers(), PATIENT)) {
             Readiness.await(administrator, REPLICAS, 60_000);
-            for (int i = 0; i < 5; i++) {
+            for (int i = 0; i < Effort.count(2, 5); i++) {
                 String app = "orders" + i;
                 int appId = administrator.admin().createApp(app, PARTITIONS, REPLICAS, Map.of(), false);
                 writeToAllPartitions(layout.metaServers(), app);

@@ -57,7 +57,7 @@ final class BehindFilterTest {
     @ValueSource(ints = {0, 500, 2 * KEYS})
     void dailyLoadsMatchAPlainMap(int writesAfterThePreparation) {
         try (Engine engine = open()) {
-            for (int day = 1; day <= Effort.count(3, 10); day++) {
+            for (int day = 1; day <= Effort.count(2, 10); day++) {
                 write(engine, KEYS / 8);
                 engine.compaction().compact(EngineCompaction.ANY_LEVEL, true);
                 write(engine, KEYS / 16);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.sluice.testing.Effort;
 import java.math.BigDecimal;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
@@ -13,6 +14,8 @@ import org.junit.jupiter.api.Test;
 /** Compares the direct formatting of numbers with {@link BigDecimal}, and with {@link FloatText#plain}, whose digits come from Jackson. */
 @Tag("slow")
 class NumberTextTest {
+    private static final int SAMPLES = Effort.count(100_000, 400_000);
+
     private final SplittableRandom random = new SplittableRandom(Long.getLong("sluice.seeds.first", 0));
     private final byte[] buffer = new byte[DecimalText.TARGET_BYTES];
 
@@ -32,7 +35,7 @@ class NumberTextTest {
 
     @Test
     void randomFloats() {
-        for (int i = 0; i < 400_000; i++) {
+        for (int i = 0; i < SAMPLES; i++) {
             double number = Math.scalb(random.nextDouble(-2, 2), random.nextInt(-14, i % 8 == 0 ? 56 : 24));
             check(number, false);
             check((float) number, true);
@@ -42,7 +45,7 @@ class NumberTextTest {
     /** A number with few significant bits is often halfway between two shortest decimals. */
     @Test
     void ties() {
-        for (int i = 0; i < 400_000; i++) {
+        for (int i = 0; i < SAMPLES; i++) {
             check(Math.scalb((double) (random.nextLong() >> random.nextInt(10, 50)), -random.nextInt(24)), false);
             check(Math.scalb((float) (random.nextInt() >> random.nextInt(7, 28)), -random.nextInt(14)), true);
         }
@@ -50,7 +53,7 @@ class NumberTextTest {
 
     @Test
     void floatsWithFewDigits() {
-        for (int i = 0; i < 400_000; i++) {
+        for (int i = 0; i < SAMPLES; i++) {
             double number = (random.nextInt() >> random.nextInt(6, 28)) / Math.pow(10, random.nextInt(7));
             check(number, false);
             check((float) number, true);
@@ -69,7 +72,7 @@ class NumberTextTest {
                 checkDecimal(power - 1, scale);
             }
         }
-        for (int i = 0; i < 400_000; i++) {
+        for (int i = 0; i < SAMPLES; i++) {
             checkDecimal(random.nextLong() >>> random.nextInt(1, 64), random.nextInt(i % 2 == 0 ? 7 : 21));
         }
     }

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.bulkload.build.Columns;
 import dev.sluice.bulkload.export.ParquetOutput;
+import dev.sluice.testing.Effort;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -39,7 +40,7 @@ class PyarrowTest {
     @Test
     void rowsEqualWhatPyarrowReads() throws Exception {
         List<String> exported = export(directory.resolve("exported.parquet"));
-        List<String> lines = runPyarrow(Long.getLong("sluice.seeds.first", 0), Integer.getInteger("sluice.seeds", 120));
+        List<String> lines = runPyarrow(Long.getLong("sluice.seeds.first", 0), Effort.seeds(40, 120));
         ObjectMapper json = new ObjectMapper();
         assertThat(lines).hasSizeGreaterThan(1);
         for (String line : lines.subList(0, lines.size() - 1)) {
