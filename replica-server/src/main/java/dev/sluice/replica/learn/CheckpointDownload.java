@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 
 /** One checkpoint download. A few lanes each fetch one file at a time, chunk by chunk, so a partial file has no holes. */
 final class CheckpointDownload {
-    /** Overlaps the disks, the network and verification. More chunks in flight would delay the writes that share the connection. */
+    /** Overlaps the disks, the network and verification. More chunks in flight would delay the requests that share the connection. */
     static final int FILES_AT_ONCE = 3;
 
     private static final Logger LOG = LoggerFactory.getLogger(CheckpointDownload.class);
@@ -55,6 +55,9 @@ final class CheckpointDownload {
     private final AtomicLong bytes = new AtomicLong();
     private final AtomicLong bytesKept = new AtomicLong();
     private final CompletableFuture<Fetched> done = new CompletableFuture<>();
+
+    /** How long the latest chunk took. The next one gets at least twice that time. */
+    private volatile long lastChunkMs;
 
     CheckpointDownload(
             CheckpointDownloader downloader,
@@ -184,11 +187,16 @@ final class CheckpointDownload {
                 advanceAfter(Math.min(waitMs, THROTTLE_WAIT_MS_MAX));
                 return;
             }
+            long askedAtMs = downloader.timer().nowMs();
+            int timeoutMs = (int) Math.max(TIMEOUT_MS << failures, 2 * lastChunkMs);
             CompletableFuture<LearnFileReply> answered =
-                    request(wanted, offset, length, TIMEOUT_MS << failures).copy();
+                    request(wanted, offset, length, timeoutMs).copy();
             StopSignal.Registration registration = stop.onStop(() -> answered.cancel(false));
             var unused = answered.whenComplete((reply, lost) -> {
                 registration.close();
+                if (reply != null) {
+                    lastChunkMs = downloader.timer().nowMs() - askedAtMs;
+                }
                 step(() -> onChunk(length, reply, lost));
             });
         }

@@ -31,6 +31,7 @@ final class Learner implements Role {
     private long requestAtMs;
     private long lastContactMs;
     private long silenceMs = SILENCE_MS_MIN;
+    private long lastLateId;
     private boolean requestsWhenWritten;
     private String message = "waiting for the primary's reply to the learn request";
 
@@ -87,6 +88,7 @@ final class Learner implements Role {
             next.requestsWhenWritten = requestsWhenWritten;
             next.message = message;
             next.silenceMs = silenceMs;
+            next.lastLateId = lastLateId;
             boolean isReadded = !Objects.equals(
                     wanted.signatures().get(local.self()),
                     configuration.signatures().get(local.self()));
@@ -132,8 +134,9 @@ final class Learner implements Role {
                 && prepare.learnId() == learnId
                 && !prepare.ballot().isOlderThan(known);
         if (!isForThisLearner) {
-            if (fromPrimary && prepare.toLearner() && prepare.learnId() < learnId) {
+            if (fromPrimary && prepare.learnId() > lastLateId && prepare.learnId() < learnId) {
                 // The primary was not silent: its prepares wait in a queue.
+                lastLateId = prepare.learnId();
                 lastContactMs = nowMs;
                 silenceMs = Math.min(4 * silenceMs, SILENCE_MS_MAX);
             }

@@ -8,12 +8,18 @@ import org.jspecify.annotations.Nullable;
  * @param freeBytes what is left of the window; not positive if the link is full
  * @param shareBytes what a partition with nothing in flight may send even then
  * @param bytesPerSecond the measured rate; 0 if it is unknown
+ * @param measuredAtMs when that rate was last confirmed
  * @param lastAnswerMs when the other server last answered a prepare of any partition
  * @param oldest the prepare at the head of the queue; null without a backlog
  */
 public record LinkState(
-        long freeBytes, long shareBytes, long bytesPerSecond, long lastAnswerMs, PrepareLink.@Nullable Sent oldest) {
-    static final LinkState UNLIMITED = new LinkState(Long.MAX_VALUE, Long.MAX_VALUE, 0, 0, null);
+        long freeBytes,
+        long shareBytes,
+        long bytesPerSecond,
+        long measuredAtMs,
+        long lastAnswerMs,
+        PrepareLink.@Nullable Sent oldest) {
+    static final LinkState UNLIMITED = new LinkState(Long.MAX_VALUE, Long.MAX_VALUE, 0, 0, 0, null);
 
     /** The same factor as for slow disks. */
     private static final int SLOWER_TIMES = 5;
@@ -22,16 +28,19 @@ public record LinkState(
     private static final int TRANSFER_BYTES_PER_MS = 250;
 
     /** The time up to which the backlog explains why a prepare has no answer. */
-    long explainsWaitUntilMs(long sentAtMs, long waitingSinceMs) {
-        return oldest == null || sentAtMs < oldest.atMs()
+    long explainsWaitUntilMs(long sentAtMs, long waitingSinceMs, long nowMs) {
+        return oldest == null || !oldest.hasQueued(nowMs) || oldest.isAfter(sentAtMs)
                 ? waitingSinceMs
                 : Math.max(waitingSinceMs, lastAnswerMs) + oldest.bytes() / TRANSFER_BYTES_PER_MS;
     }
 
-    /** True if this link has a backlog that the other would have carried much faster. */
+    /** True if this link has a backlog and the other has been much faster meanwhile. */
     boolean isMuchSlowerThan(LinkState other, long nowMs) {
         long rate = bytesPerSecond == 0 ? rateMax(nowMs) : rate(nowMs);
-        return rateMax(nowMs) != Long.MAX_VALUE && SLOWER_TIMES * rate < other.rate(nowMs);
+        return oldest != null
+                && oldest.hasQueued(nowMs)
+                && !oldest.isAfter(other.measuredAtMs)
+                && SLOWER_TIMES * rate < other.rate(nowMs);
     }
 
     private long rate(long nowMs) {

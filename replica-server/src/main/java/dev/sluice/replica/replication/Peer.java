@@ -30,12 +30,6 @@ final class Peer {
     /** Where a member resumes until it has acknowledged more; 0 for a learner. */
     private long presumedNext;
 
-    /** The last decree in the reply to the learner's request; 0 for a member. */
-    private long lastInLearnReply;
-
-    /** A prepare has overtaken that reply. Until the reply arrives, the learner would discard all mutations. */
-    private boolean awaitsLearnReply;
-
     private long commitSent = -1;
     private long commitAcked = -1;
     private long notBeforeMs;
@@ -52,7 +46,7 @@ final class Peer {
     private boolean withoutLog;
     private boolean nearlyFull;
     private boolean isRelearning;
-    private boolean hasReplied;
+    private boolean hasAccepted;
     private int failuresInARow;
     private int gapsInARow;
 
@@ -78,7 +72,6 @@ final class Peer {
     static Peer learner(CatchUpRequest catchUp, long next, @Nullable Peer earlier) {
         long has = catchUp.needsCheckpoint() ? 0 : Math.min(catchUp.lastCommitted(), next - 1);
         Peer peer = new Peer(catchUp.learner(), catchUp.learnId(), catchUp.signature(), next, has, false);
-        peer.lastInLearnReply = next - 1;
         if (earlier != null && earlier.counted) {
             peer.counted = true;
             // A learner that asks again and again, but receives no prepare, must not block commits forever.
@@ -163,9 +156,10 @@ final class Peer {
                 && !isRelearning
                 && nowMs >= notBeforeMs
                 && inFlight.size() < sender.limits().preparesInFlightMax()) {
-            if (awaitsLearnReply || (freeBytes <= 0 && !maySendOnFullLink())) {
+            if (holdsBackMutations(freeBytes <= 0)) {
                 if (inFlight.isEmpty()) {
-                    effects.add(message(sender, List.of(), nowMs));
+                    // Without a commit point, only a learner that still lacks its learn reply reports a gap.
+                    effects.add(message(sender, List.of(), 0, nowMs));
                 }
                 break;
             }
@@ -191,11 +185,12 @@ final class Peer {
     }
 
     /**
-     * Proposals wait for the links of the peers that count, but not for those of other learners. Such a learner gets one prepare at a time, and
-     * first an empty one, because the prepares for its last request may still be in the queue.
+     * A learner gets empty prepares while it would probably discard mutations: its learn reply is late, or the prepares for its last request
+     * may still be queued. Proposals do not wait for a learner that does not count, so it gets one prepare at a time on a full link.
      */
-    private boolean maySendOnFullLink() {
-        return counted || (hasReplied && inFlight.isEmpty());
+    private boolean holdsBackMutations(boolean isLinkFull) {
+        boolean isLimited = isLinkFull && !counted;
+        return hasAccepted ? isLimited && !inFlight.isEmpty() : isLimited || (!isMember() && gapsInARow > 0);
     }
 
     /** Handles the result of {@link Effect.ReadLog}. */
@@ -220,8 +215,6 @@ final class Peer {
             return true;
         }
         isLastLost = answer.outcome() == Outcome.LOST;
-        hasReplied |= !isLastLost;
-        awaitsLearnReply = answer.outcome() == Outcome.GAP && answer.lastPrepared() < lastInLearnReply;
         if (answer.outcome() == Outcome.OK || answer.outcome() == Outcome.OK_NEARLY_FULL) {
             nearlyFull = answer.outcome() == Outcome.OK_NEARLY_FULL;
             acked = Math.max(acked, answer.lastPrepared());
@@ -230,6 +223,7 @@ final class Peer {
             gapsInARow = 0;
             failuresInARow = 0;
             answered = true;
+            hasAccepted = true;
             unreachable = false;
             withoutLog = false;
             waitingSinceMs = nowMs;
@@ -269,8 +263,8 @@ final class Peer {
         if (isSlowAlone) {
             waitingSinceMs = Math.min(waitingSinceMs, sentAtMs);
         } else if (failuresInARow <= 1) {
-            excusedUntilMs =
-                    Math.max(excusedUntilMs, Math.min(nowMs, link.explainsWaitUntilMs(sentAtMs, waitingSinceMs)));
+            excusedUntilMs = Math.max(
+                    excusedUntilMs, Math.min(nowMs, link.explainsWaitUntilMs(sentAtMs, waitingSinceMs, nowMs)));
         }
     }
 
@@ -319,20 +313,23 @@ final class Peer {
     }
 
     private Effect.Send message(Sender sender, List<Mutation> mutations, long nowMs) {
-        RecentMutations recentMutations = sender.recentMutations();
+        return message(sender, mutations, sender.recentMutations().committed(), nowMs);
+    }
+
+    private Effect.Send message(Sender sender, List<Mutation> mutations, long committed, long nowMs) {
         Prepare prepare = new Prepare(
                 sender.nextMessageId(),
                 sender.configuration().ballot(),
                 sender.self(),
                 mutations,
-                recentMutations.committed(),
+                committed,
                 !isMember(),
                 learnId,
                 sender.firstOfBallot());
         if (!mutations.isEmpty()) {
             next = mutations.get(mutations.size() - 1).decree() + 1;
         }
-        commitSent = recentMutations.committed();
+        commitSent = committed;
         lastSentMs = nowMs;
         if (waitingSinceMs < 0) {
             waitingSinceMs = nowMs;

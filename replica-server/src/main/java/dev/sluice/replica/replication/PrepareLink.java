@@ -26,18 +26,24 @@ public final class PrepareLink {
     private long bytesInFlight;
     private double recentBytes;
     private long bytesPerSecond;
+    private long measuredAtMs;
     private long lastAnswerMs = Long.MIN_VALUE / 2;
-    private volatile LinkState state = new LinkState(WINDOW_BYTES_MIN, WINDOW_BYTES_MIN, 0, 0, null);
+    private volatile LinkState state = new LinkState(WINDOW_BYTES_MIN, WINDOW_BYTES_MIN, 0, 0, 0, null);
 
     /** A prepare in flight. {@code queueBytes} includes the prepare itself and those that were ahead of it. */
     public record Sent(long number, long atMs, long bytes, long queueBytes) {
         /** Even a link of 0.4 Mbit/s delivers the prepare in this time. Sending it again earlier would only lengthen the queue. */
         public long transferMsMax() {
-            return queueBytes / 50;
+            return Math.min(queueBytes, WINDOW_BYTES_MAX) / 50;
         }
 
         boolean hasQueued(long nowMs) {
             return nowMs - atMs >= PERIOD_MS / 2;
+        }
+
+        /** Allows for the time between a role's decision and the sending. */
+        boolean isAfter(long timeMs) {
+            return atMs - timeMs > PERIOD_MS;
         }
 
         long rate(long arrivalMs) {
@@ -67,6 +73,7 @@ public final class PrepareLink {
             if (arrived.queueBytes() >= BACKLOG_BYTES_MIN) {
                 // Only a prepare that has queued shows the link's limit.
                 bytesPerSecond = Math.max(arrived.rate(nowMs), arrived.hasQueued(nowMs) ? 0 : bytesPerSecond);
+                measuredAtMs = nowMs;
             }
         }
         publish(nowMs);
@@ -90,6 +97,7 @@ public final class PrepareLink {
                 window - bytesInFlight,
                 Math.max(SHARE_BYTES_MIN, window / (inFlight.size() + 1)),
                 bytesPerSecond,
+                measuredAtMs,
                 lastAnswerMs,
                 oldest != null && oldest.queueBytes() >= BACKLOG_BYTES_MIN ? oldest : null);
     }

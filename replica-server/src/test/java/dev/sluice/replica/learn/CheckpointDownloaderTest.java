@@ -79,6 +79,16 @@ class CheckpointDownloaderTest {
     }
 
     @Test
+    void onASlowLinkOnlyTheFirstChunkIsSentTwice() throws IOException {
+        primary.has("a.sst", 3 * MIB);
+        primary.chunkMs = 6_000;
+
+        fetch();
+
+        assertThat(primary.asked).isEqualTo(4);
+    }
+
+    @Test
     void anInterruptedTransferResumesFromItsFilesAndChunks() throws IOException {
         primary.has("a.sst", 2 * MIB);
         primary.has("b.sst", 4 * MIB);
@@ -210,7 +220,7 @@ class CheckpointDownloaderTest {
     }
 
     /** Serves files in chunks. */
-    private static final class FakePrimary implements RpcClient {
+    private final class FakePrimary implements RpcClient {
         private final Map<String, byte[]> contents = new TreeMap<>();
 
         private final Random random = new Random(1);
@@ -219,6 +229,7 @@ class CheckpointDownloaderTest {
         private boolean lies;
         private boolean silent;
         private int asked;
+        private int chunkMs;
         private int ended;
 
         void has(String name, int bytes) {
@@ -242,6 +253,15 @@ class CheckpointDownloaderTest {
                 ended++;
                 return (CompletableFuture<R>)
                         CompletableFuture.completedFuture(new LearnEndReply(Wire.error(ErrorCode.ERR_OK)));
+            }
+            if (chunkMs > 0) {
+                CompletableFuture<LearnFileReply> slow = new CompletableFuture<>();
+                LearnFileReply reply = chunk((LearnFileRequest) request).join();
+                time.schedule(chunkMs, () -> slow.complete(reply));
+                time.schedule(
+                        header.timeoutMs(),
+                        () -> slow.completeExceptionally(new RpcException(ErrorCode.ERR_TIMEOUT, "late")));
+                return (CompletableFuture<R>) slow;
             }
             return (CompletableFuture<R>) chunk((LearnFileRequest) request);
         }

@@ -69,7 +69,7 @@ final class BusyLinksTest extends ScriptedGroup {
     void aQueueDoesNotExcuseAPrepareThatHasLeftIt() {
         c.disk.hold();
         a.write("x");
-        pass(5);
+        pass(600);
         congest(b, c);
 
         drain(4, b, c);
@@ -140,7 +140,6 @@ final class BusyLinksTest extends ScriptedGroup {
         a.to(d).deliverFirst();
 
         a.to(d).deliverFirst();
-        pass(5);
         assertThat(d.log).isEmpty();
         assertThat(a.to(d).held()).isOne();
 

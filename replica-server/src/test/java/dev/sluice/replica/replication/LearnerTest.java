@@ -110,6 +110,18 @@ final class LearnerTest {
     }
 
     @Test
+    void manyLatePreparesOfOneRequestProlongTheWaitOnce() {
+        asked.clear();
+        for (int i = 0; i < 3; i++) {
+            prepare(FIRST_LEARN_ID, List.of(), 2);
+        }
+
+        perform(learner.onTick(28_000));
+
+        assertThat(asked).hasSize(1);
+    }
+
+    @Test
     void theReplyToAnEarlierLearnRequestIsIgnored() {
         perform(learner.onTick(40_000));
 

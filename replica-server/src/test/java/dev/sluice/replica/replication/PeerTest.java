@@ -10,6 +10,8 @@ import dev.sluice.replica.replication.PrepareAnswer.Outcome;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class PeerTest {
     private static final HostPort LEARNER = new HostPort("10.0.0.3", 34801);
@@ -85,10 +87,11 @@ final class PeerTest {
         assertThat(pauses).containsExactly(new Effect.Wake(10), new Effect.Wake(15));
     }
 
-    @Test
-    void theMutationsOfASlowLearnReplyAreNotSentAgainAsPrepares() {
-        Peer learner = Peer.learner(catchUpRequest(4, false), 101, null);
-        learner.onAnswer(answerTo(learner.send(primary, 0), Outcome.GAP, 4), 0);
+    @ParameterizedTest
+    @ValueSource(longs = {4, 100})
+    void noMutationIsRepeatedWhileTheLearnReplyIsLate(long committed) {
+        Peer learner = Peer.learner(catchUpRequest(committed, false), 101, null);
+        learner.onAnswer(answerTo(learner.send(primary, 0), Outcome.GAP, committed), 0);
 
         List<Effect> meanwhile = learner.send(primary, 0);
         learner.onAnswer(answerTo(meanwhile, Outcome.OK, 100), 0);

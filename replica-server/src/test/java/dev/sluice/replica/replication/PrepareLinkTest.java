@@ -89,9 +89,25 @@ final class PrepareLinkTest {
                 .isEqualTo(isSlower);
     }
 
+    @Test
+    void anOldRateOfTheOtherLinkProvesNothing() {
+        link.onSent(200_000, 60_000);
+
+        assertThat(link.state().isMuchSlowerThan(carried("2").state(), 63_000)).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1000, 2000, true", "990, 2000, true", "0, 2000, false", "1000, 1100, false"})
+    void onlyAPrepareInALongQueueIsExcused(long decidedAtMs, long nowMs, boolean isExcused) {
+        link.onSent(1_000_000, 1_000);
+
+        assertThat(link.state().explainsWaitUntilMs(decidedAtMs, decidedAtMs, nowMs))
+                .isEqualTo(decidedAtMs + (isExcused ? 4_000 : 0));
+    }
+
     private static PrepareLink carried(@Nullable String timesMs) {
         PrepareLink link = new PrepareLink();
-        long nowMs = 1_000;
+        long nowMs = 9_600;
         for (String ms : timesMs == null ? new String[0] : timesMs.split(" ", -1)) {
             PrepareLink.Sent sent = link.onSent(200_000, nowMs);
             nowMs += Long.parseLong(ms);
