@@ -62,7 +62,26 @@ public record ClusterView(
 
     /** True if the other members may leave the partition to this one. A failure counts even if the ballot has changed since. */
     boolean canTakeOver(HostPort member, Gpid gpid) {
-        return isLive(member)
-                && findReplica(member, gpid).filter(ReplicaView::isFailed).isEmpty();
+        return isLive(member) && !reportsFailure(member, gpid);
+    }
+
+    /** True if the node's latest report on the replica is a failure, under any ballot. */
+    boolean reportsFailure(HostPort node, Gpid gpid) {
+        return findReplica(node, gpid).filter(ReplicaView::isFailed).isPresent();
+    }
+
+    /** The primary's report, if it was made in that role under the current ballot. */
+    Optional<ReplicaView> findPrimaryReport(Partition partition) {
+        return Optional.ofNullable(partition.primary())
+                .flatMap(primary -> findReplica(primary, partition.gpid()))
+                .filter(replica -> replica.role() == ReplicaView.Role.PRIMARY
+                        && replica.ballot().equals(partition.ballot()));
+    }
+
+    /** True if the primary waits in vain for this secondary or caught-up learner. It waits until the leader removes the node. */
+    boolean isUnresponsive(HostPort node, Partition partition) {
+        return findPrimaryReport(partition)
+                .filter(report -> report.unreachable().contains(node))
+                .isPresent();
     }
 }

@@ -13,7 +13,6 @@ import dev.sluice.meta.state.PartitionRecord.PartitionsConfigured;
 import dev.sluice.meta.state.PartitionRecord.PartitionsSuspended;
 import dev.sluice.meta.state.PartitionRecord.PartitionsSuspended.Suspension;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -110,8 +109,7 @@ public record EligibleReplicas(ClusterView view, int minReplicaCount) {
                         && view.findReplica(node, gpid)
                                 .filter(ReplicaView::isComplete)
                                 .isPresent())
-                .min(Comparator.comparing((HostPort node) -> view.health(node).isHung(gpid))
-                        .thenComparing(node -> view.health(node).isBarred(gpid)));
+                .max(ReplicaRanking.byHealth(gpid, view));
     }
 
     /** True if the last primary of a suspended partition has no lease, or knows of the suspension. Without an eligibility, it has restarted or died. */

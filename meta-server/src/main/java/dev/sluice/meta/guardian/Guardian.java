@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li>Never configured: all members are assigned at once, as {@link Placement} chooses, since there is no data yet.
- *   <li>The primary is dead or failed: the best live secondary, by ballot and then by prepared decree, takes over. Without
+ *   <li>The primary is dead or failed: the best live secondary, by health, ballot and prepared decree, takes over. Without
  *       one the partition waits, unless it has {@link EligibleReplicas}.
  *   <li>While the primary is live, secondaries that are dead, failed, unreachable from the primary or surplus are removed.
  *   <li>A learner that has caught up becomes a secondary.
@@ -42,12 +42,12 @@ import org.jspecify.annotations.Nullable;
  * </ol>
  *
  * <p>{@link SickMembers} count as missing, so that they are replaced. A sick primary hands over, and a sick secondary leaves.
+ * The {@link MembershipGate} decides which of these changes are allowed.
  *
  * <p>A silent or arriving member blocks every decision that depends on it. {@link NodeRestartPlanner} handles arriving members, and an {@link
  * PrimaryElection} resumes a suspended partition. A member that has announced its departure counts as dead at once if enough others remain.
  */
 public final class Guardian {
-    private static final int STAYING_MEMBERS_MIN = 2;
 
     private final long replaceDelayMs;
     private final LearnerAdmission admission;
@@ -56,7 +56,7 @@ public final class Guardian {
 
     /** Creates a guardian that waits {@code replaceDelayMs} for a removed member to return before replacing it. */
     public Guardian(long replaceDelayMs, LearnerAdmission admission) {
-        this(replaceDelayMs, admission, RemovalGuard.NONE, STAYING_MEMBERS_MIN);
+        this(replaceDelayMs, admission, RemovalGuard.NONE, SickMembers.STAYING_MIN);
     }
 
     public Guardian(long replaceDelayMs, LearnerAdmission admission, RemovalGuard guard, int minReplicaCount) {
@@ -98,6 +98,7 @@ public final class Guardian {
         private final MetaState state;
         private final ClusterView view;
         private final PendingChanges wishes;
+        private final MembershipGate gate;
         private final List<Configuration> configurations = new ArrayList<>();
         private final Map<Gpid, List<HostPort>> learnersWanted = new LinkedHashMap<>();
         private final Set<Gpid> handingOver = new LinkedHashSet<>();
@@ -114,6 +115,7 @@ public final class Guardian {
             this.state = state;
             this.view = view;
             this.wishes = wishes;
+            this.gate = new MembershipGate(state, view, wishes, minReplicaCount);
         }
 
         void checkPartition(App app, Partition partition, List<HostPort> learners) {
@@ -128,7 +130,7 @@ public final class Guardian {
                         PrimaryElection.of(state, partition, view).describe());
                 return;
             }
-            if (learners.isEmpty() && isComplete(app, partition, primary)) {
+            if (learners.isEmpty() && isComplete(app, partition)) {
                 return;
             }
             keepLearners(
@@ -136,7 +138,7 @@ public final class Guardian {
                     learners.stream().filter(node -> mayLearn(node, partition)).toList());
             NodeLiveness standing = view.liveness(primary);
             boolean failed = isFailed(primary, partition);
-            if (isGone(primary, partition) || failed) {
+            if (gate.isGone(primary, partition) || failed) {
                 Optional<Configuration> next = withNewPrimary(partition, primary);
                 if (next.isPresent()) {
                     configurations.add(next.get());
@@ -159,7 +161,7 @@ public final class Guardian {
         }
 
         /** The common case: all members are present and serving, and no move is in progress. */
-        private boolean isComplete(App app, Partition partition, HostPort primary) {
+        private boolean isComplete(App app, Partition partition) {
             List<HostPort> members = partition.configuration().members();
             if (members.size() != app.maxReplicaCount() || wishes.moves().containsKey(partition.gpid())) {
                 return false;
@@ -171,7 +173,7 @@ public final class Guardian {
                     return false;
                 }
             }
-            return findPrimaryReport(primary, partition)
+            return view.findPrimaryReport(partition)
                     .filter(reported -> !reported.unreachable().isEmpty())
                     .isEmpty();
         }
@@ -205,46 +207,32 @@ public final class Guardian {
                             fit.stream().filter(other -> !other.equals(node)).toList()));
         }
 
-        /** Ranks by ballot and prepared decree. Ties go to the node with the fewest primaries. */
+        /** Ranks by health, ballot and prepared decree. Ties go to the node with the fewest primaries. */
         private Comparator<HostPort> primaryRanking(Gpid gpid) {
-            return ReplicaRanking.byData(gpid, view)
+            return ReplicaRanking.byHealth(gpid, view)
+                    .thenComparing(ReplicaRanking.byData(gpid, view))
                     .thenComparing(placement().byPrimaries(gpid).reversed());
         }
 
         private void maintain(App app, Partition partition, List<HostPort> learners) {
-            HostPort primary = partition.configuration().members().get(0);
-            Optional<ReplicaView> reported = findPrimaryReport(primary, partition);
             Move move = wishes.moves().get(partition.gpid());
-            List<HostPort> leaving = secondariesToRemove(app, partition, reported, move);
+            List<HostPort> leaving = secondariesToRemove(app, partition, move);
             if (!leaving.isEmpty()) {
                 configurations.add(partition.configuration().without(leaving));
                 return;
             }
-            if (replacesSickPrimary(partition, reported)) {
+            if (replacesSickPrimary(partition)) {
                 return;
             }
-            MoveStep stride = move == null
-                    ? null
-                    : MoveStep.of(
-                            move,
-                            state,
-                            partition,
-                            view,
-                            reported,
-                            wishes.asked().getOrDefault(partition.gpid(), 0L),
-                            app.maxReplicaCount());
+            MoveStep stride = move == null ? null : MoveStep.of(move, partition, gate, app.maxReplicaCount());
             HostPort extra = move != null && stride != null && stride.kind() == MoveStep.Kind.LEARN ? move.add() : null;
             int missing = missing(app, partition);
             Optional<HostPort> joining = learners.stream()
                     .filter(node -> (missing > 0 || node.equals(extra))
-                            && view.isLive(node)
                             && !state.isDraining(node)
                             && sick(partition).admits(node)
                             && !partition.configuration().hasMember(node)
-                            && reported.map(replica ->
-                                            replica.caughtUpLearners().get(node))
-                                    .filter(signature -> wishes.isSigned(partition.gpid(), node, signature))
-                                    .isPresent()
+                            && gate.allows(partition.configuration().adding(node))
                             && admission.admits(state, partition.gpid(), node, view))
                     .findFirst();
             if (joining.isPresent()) {
@@ -276,7 +264,7 @@ public final class Guardian {
         }
 
         /** Asks a sick primary to hand over, and switches once it has confirmed. Returns false if the primary stays. */
-        private boolean replacesSickPrimary(Partition partition, Optional<ReplicaView> reported) {
+        private boolean replacesSickPrimary(Partition partition) {
             Configuration now = partition.configuration();
             HostPort primary = now.members().get(0);
             SickMembers sick = sick(partition);
@@ -286,28 +274,41 @@ public final class Guardian {
                     || !(sick.isHung(primary) || now.members().stream().allMatch(view::isLive))) {
                 return false;
             }
-            HostPort successor = partition.secondaries().stream()
-                    .filter(node -> view.isLive(node) && sick.canReplace(node, primary))
-                    .max(placement().byPrimaries(partition.gpid()).reversed())
+            Gpid gpid = partition.gpid();
+            Configuration next = partition.secondaries().stream()
+                    .filter(node -> sick.canReplace(node, primary))
+                    .sorted(ReplicaRanking.byHealth(gpid, view)
+                            .reversed()
+                            .thenComparing(placement().byPrimaries(gpid)))
+                    .map(node -> handedTo(node, partition))
+                    .filter(gate::allowsAfterHandover)
+                    .max(Comparator.comparingInt(
+                            candidate -> Math.min(candidate.members().size(), minReplicaCount)))
                     .orElse(null);
-            if (successor == null) {
+            if (next == null) {
                 return false;
             }
-            long asked = wishes.asked().getOrDefault(partition.gpid(), 0L);
-            if (asked == 0
-                    || reported.filter(replica -> replica.handedOver() == asked).isEmpty()) {
-                handingOver.add(partition.gpid());
-                return true;
+            if (gate.allows(next)) {
+                placement().removePrimary(gpid, primary);
+                placement().addPrimary(gpid, next.members().get(0));
+                configurations.add(next);
+            } else {
+                handingOver.add(gpid);
             }
-            placement().removePrimary(partition.gpid(), primary);
-            placement().addPrimary(partition.gpid(), successor);
-            // Hung members would block the successor's first commit, and with it all reads.
-            configurations.add(now.next(
-                    successor,
-                    now.members().stream()
-                            .filter(node -> !node.equals(successor) && !sick.isHung(node))
-                            .toList()));
             return true;
+        }
+
+        /** Omits the members that would block the successor's first commit, and with it all reads. If allowed, also those with bad links. */
+        private Configuration handedTo(HostPort successor, Partition partition) {
+            Configuration now = partition.configuration();
+            SickMembers sick = sick(partition);
+            List<HostPort> working = now.ledBy(successor).secondaries().stream()
+                    .filter(node -> !sick.blocks(node, successor) && !view.reportsFailure(node, partition.gpid()))
+                    .toList();
+            Configuration fastest = now.next(
+                    successor,
+                    working.stream().filter(node -> !sick.isHung(node)).toList());
+            return gate.allowsAfterHandover(fastest) ? fastest : now.next(successor, working);
         }
 
         private void advance(Partition partition, Move move, MoveStep stride) {
@@ -318,17 +319,11 @@ public final class Guardian {
                     handingOver.add(partition.gpid());
                     againAtMs = Math.min(againAtMs, move.untilMs());
                 }
-                case SWITCH -> {
-                    HostPort primary = Objects.requireNonNull(move.primary());
-                    configurations.add(now.next(
-                            primary,
-                            now.members().stream()
-                                    .filter(node -> !node.equals(primary))
-                                    .toList()));
-                }
+                case SWITCH -> configurations.add(now.ledBy(Objects.requireNonNull(move.primary())));
                 case LEAVE -> {
                     List<HostPort> leaving = List.of(Objects.requireNonNull(move.remove()));
-                    if (guard.findObstacle(state, partition, leaving).isEmpty()) {
+                    if (gate.allows(now.without(leaving))
+                            && guard.findObstacle(state, partition, leaving).isEmpty()) {
                         configurations.add(now.without(leaving));
                     }
                 }
@@ -336,15 +331,11 @@ public final class Guardian {
             }
         }
 
-        private List<HostPort> secondariesToRemove(
-                App app, Partition partition, Optional<ReplicaView> reported, @Nullable Move move) {
+        private List<HostPort> secondariesToRemove(App app, Partition partition, @Nullable Move move) {
             SickMembers sick = sick(partition);
             List<HostPort> leaving = new ArrayList<>();
             for (HostPort node : partition.secondaries()) {
-                if (isGone(node, partition)
-                        || isFailed(node, partition)
-                        || reported.map(replica -> replica.unreachable().contains(node) && !sick.excuses(node))
-                                .orElse(false)) {
+                if (gate.isGone(node, partition) || isFailed(node, partition) || sick.hasTimedOut(node)) {
                     leaving.add(node);
                 }
             }
@@ -377,18 +368,17 @@ public final class Guardian {
                 withSurplus.add(surplus);
             }
             return withSurplus.equals(leaving)
+                            || !gate.allows(partition.configuration().without(withSurplus))
                             || guard.findObstacle(state, partition, withSurplus).isPresent()
                     ? leaving
                     : withSurplus;
         }
 
         private boolean mayLeave(HostPort sickNode, Partition partition, List<HostPort> leaving) {
-            SickMembers sick = sick(partition);
-            long others = partition.configuration().members().stream()
-                    .filter(node -> view.isLive(node) && !sick.contains(node) && !leaving.contains(node))
-                    .count();
-            return sick.mayLeave(sickNode, (int) others)
-                    && (sick.isHung(sickNode)
+            List<HostPort> all = new ArrayList<>(leaving);
+            all.add(sickNode);
+            return gate.allows(partition.configuration().without(all))
+                    && (sick(partition).isHung(sickNode)
                             || guard.findObstacle(state, partition, List.of(sickNode))
                                     .isEmpty());
         }
@@ -397,7 +387,7 @@ public final class Guardian {
         private void learnersWanted(App app, Partition partition, List<HostPort> before, @Nullable HostPort extra) {
             int missing = missing(app, partition);
             List<HostPort> wanted = new ArrayList<>();
-            if (extra != null && !isUnresponsiveLearner(extra, partition)) {
+            if (extra != null && !view.isUnresponsive(extra, partition)) {
                 wanted.add(extra);
             }
             for (HostPort node : before) {
@@ -431,7 +421,7 @@ public final class Guardian {
             Gpid gpid = partition.gpid();
             List<HostPort> taken = new ArrayList<>(partition.configuration().members());
             taken.addAll(wanted);
-            Predicate<Topology.Server> responds = server -> !isUnresponsiveLearner(server.address(), partition)
+            Predicate<Topology.Server> responds = server -> !view.isUnresponsive(server.address(), partition)
                     && sick(partition).admits(server.address());
             List<HostPort> holders = new ArrayList<>();
             for (Topology.Server server : topology().eligible()) {
@@ -496,42 +486,7 @@ public final class Guardian {
                     && sick(partition).admits(node)
                     && !state.isDraining(node)
                     && !partition.configuration().hasMember(node)
-                    && !isUnresponsiveLearner(node, partition);
-        }
-
-        /**
-         * True if the primary is blocked on a caught-up learner that does not respond. The primary waits until the node is removed as a
-         * learner, after which the node may start over.
-         */
-        private boolean isUnresponsiveLearner(HostPort node, Partition partition) {
-            HostPort primary = partition.primary();
-            return primary != null
-                    && findPrimaryReport(primary, partition)
-                            .filter(reported -> reported.unreachable().contains(node))
-                            .isPresent();
-        }
-
-        private Optional<ReplicaView> findPrimaryReport(HostPort primary, Partition partition) {
-            return view.findReplica(primary, partition.gpid())
-                    .filter(replica -> replica.role() == ReplicaView.Role.PRIMARY
-                            && replica.ballot().equals(partition.ballot()));
-        }
-
-        /**
-         * True if the member has stopped serving and is not waited for. When all servers are stopped together, the last one must not become
-         * the sole member, or the partition could restart only from that one disk.
-         */
-        private boolean isGone(HostPort member, Partition partition) {
-            if (view.liveness(member) == NodeLiveness.DEAD) {
-                return true;
-            }
-            return view.hasLeft(member) && healthyMemberCount(partition) >= STAYING_MEMBERS_MIN;
-        }
-
-        private long healthyMemberCount(Partition partition) {
-            return partition.configuration().members().stream()
-                    .filter(node -> view.isLive(node) && !isFailed(node, partition))
-                    .count();
+                    && !view.isUnresponsive(node, partition);
         }
 
         private boolean isFailed(HostPort node, Partition partition) {

@@ -2,9 +2,7 @@ package dev.sluice.meta.guardian;
 
 import dev.sluice.common.HostPort;
 import dev.sluice.meta.state.Configuration;
-import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Partition;
-import java.util.Optional;
 
 /** The next step of a move, for a partition whose primary is live. */
 record MoveStep(Kind kind, String why) {
@@ -25,26 +23,16 @@ record MoveStep(Kind kind, String why) {
         FAILED
     }
 
-    /**
-     * @param reported the primary's report under the current ballot, if any
-     * @param asked the sequence number of the pending handover request; 0 if there is none
-     * @param full the partition's target replica count
-     */
-    static MoveStep of(
-            Move move,
-            MetaState state,
-            Partition partition,
-            ClusterView view,
-            Optional<ReplicaView> reported,
-            long asked,
-            int full) {
+    /** @param full the partition's target replica count */
+    static MoveStep of(Move move, Partition partition, MembershipGate gate, int full) {
+        ClusterView view = gate.view();
         Configuration now = partition.configuration();
         if (view.wallMs() >= move.untilMs()) {
             return failed("timed out");
         }
         HostPort add = move.add();
         if (add != null && !now.hasMember(add)) {
-            if (state.isDraining(add)) {
+            if (gate.state().isDraining(add)) {
                 return failed(add + " is draining");
             }
             if (view.health(add).isBarred(partition.gpid())) {
@@ -54,18 +42,11 @@ record MoveStep(Kind kind, String why) {
         }
         HostPort primary = move.primary();
         if (primary != null && !now.isPrimary(primary)) {
-            boolean fit = now.hasMember(primary)
-                    && view.isLive(primary)
-                    && !view.health(primary).isBarred(partition.gpid())
-                    && view.findReplica(primary, partition.gpid())
-                            .filter(ReplicaView::isFailed)
-                            .isEmpty();
-            if (!fit) {
+            Configuration next = now.ledBy(primary);
+            if (!gate.allowsAfterHandover(next) || view.health(primary).isBarred(partition.gpid())) {
                 return failed(primary + " cannot become primary");
             }
-            boolean confirmed = asked != 0
-                    && reported.filter(replica -> replica.handedOver() == asked).isPresent();
-            return of(confirmed ? Kind.SWITCH : Kind.HAND_OVER);
+            return of(gate.allows(next) ? Kind.SWITCH : Kind.HAND_OVER);
         }
         HostPort remove = move.remove();
         if (remove == null || !now.hasMember(remove)) {
@@ -86,7 +67,7 @@ record MoveStep(Kind kind, String why) {
         boolean hasJoined = view.findReplica(add, partition.gpid())
                 .filter(replica -> replica.role() == ReplicaView.Role.LEARNER || replica.isFailed())
                 .isEmpty();
-        return of(reported.isPresent() && hasJoined && othersAreLive ? Kind.LEAVE : Kind.WAIT);
+        return of(view.findPrimaryReport(partition).isPresent() && hasJoined && othersAreLive ? Kind.LEAVE : Kind.WAIT);
     }
 
     private static MoveStep of(Kind kind) {

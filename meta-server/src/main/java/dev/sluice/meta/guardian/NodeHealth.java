@@ -13,14 +13,25 @@ import java.util.function.Predicate;
  * @param reachesNobody whether it has just failed to reach all its peers, so that its complaints about them mean nothing
  */
 public record NodeHealth(
-        List<Sickness> sicknesses, Map<Gpid, Long> waitsMs, boolean isWhollyBarred, boolean reachesNobody) {
+        List<Sickness> sicknesses,
+        Map<Gpid, Long> waitsMs,
+        boolean isWhollyBarred,
+        boolean reachesNobody,
+        BadLinks links) {
     public static final NodeHealth FINE = new NodeHealth(List.of(), Map.of(), false, false);
 
+    /** Creates the verdict on a server without known bad links. */
+    public NodeHealth(
+            List<Sickness> sicknesses, Map<Gpid, Long> waitsMs, boolean isWhollyBarred, boolean reachesNobody) {
+        this(sicknesses, waitsMs, isWhollyBarred, reachesNobody, BadLinks.NONE);
+    }
+
     boolean isHung(Gpid gpid) {
-        return any(
-                gpid,
-                sickness -> sickness.condition() == Sickness.Condition.HUNG
-                        || sickness.condition() == Sickness.Condition.UNREACHABLE);
+        return hasHungDisk(gpid) || isUnreachable();
+    }
+
+    boolean hasHungDisk(Gpid gpid) {
+        return any(gpid, sickness -> sickness.condition() == Sickness.Condition.HUNG);
     }
 
     boolean isUnreachable() {

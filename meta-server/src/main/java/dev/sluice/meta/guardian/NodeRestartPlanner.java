@@ -158,7 +158,10 @@ public final class NodeRestartPlanner {
         HostPort primary = now.members().get(0);
         HostPort next = kept.contains(primary)
                 ? primary
-                : fit.stream().max(ReplicaRanking.of(partition.gpid(), view)).orElseThrow();
+                : fit.stream()
+                        .max(ReplicaRanking.byHealth(partition.gpid(), view)
+                                .thenComparing(ReplicaRanking.of(partition.gpid(), view)))
+                        .orElseThrow();
         return now.next(next, kept.stream().filter(node -> !node.equals(next)).toList());
     }
 }

@@ -25,12 +25,6 @@ import java.util.stream.Collectors;
 public final class Reachability {
     private static final int WITNESSES_MIN = 2;
 
-    /** A link is faulty if this share of its probes is late. That takes a loss of about one packet in six. */
-    private static final int LATE_PERCENT_MIN = 25;
-
-    /** What a link without any answer counts as. */
-    private static final int BROKEN_PERCENT = 50;
-
     private final Map<HostPort, Beat> beats;
     private final String leaderHost;
     private final Map<String, HostPort> byName = new HashMap<>();
@@ -38,21 +32,29 @@ public final class Reachability {
     /**
      * The evidence against a server.
      *
+     * @param peers the other ends of its faulty links
      * @param isLasting whether it rests on many rounds of probes, and not only on the last one
      */
-    record Blame(HostPort node, int links, boolean isLasting, String evidence) {}
+    record Blame(HostPort node, Set<HostPort> peers, boolean isLasting, String evidence) {}
 
     /**
      * @param percent the share of late probes that only the network explains
      * @param worstPercent the share at the worse end, whatever the cause
      */
-    private record Link(HostPort from, HostPort to, boolean isBroken, int percent, int worstPercent) {}
+    private record Link(HostPort from, HostPort to, boolean isBroken, int percent, int worstPercent) {
+        boolean isDoubtful() {
+            return isBroken || 2 * percent >= LinkQuality.LATE_PERCENT_MIN;
+        }
+    }
 
     private final Map<HostPort, Set<HostPort>> missedBy = new TreeMap<>();
     private final Map<HostPort, Set<HostPort>> misses = new TreeMap<>();
     private final Set<HostPort> reached = new HashSet<>();
     private final Set<HostPort> reaching = new HashSet<>();
     private final Map<HostPort, Boolean> reachedByLeader;
+    private final Map<HostPort, Set<HostPort>> failedProbes;
+    private final List<HostPort> cutOff;
+    private final List<Link> links;
 
     /** @param beats the current heartbeats; a server without one may just be paused or stopped */
     public Reachability(Map<HostPort, Beat> beats, Map<HostPort, Boolean> reachedByLeader, String leaderHost) {
@@ -63,8 +65,13 @@ public final class Reachability {
         beats.forEach((from, beat) -> beat.getReached()
                 .forEach((address, hasAnswered) ->
                         Optional.ofNullable(byName.get(address)).ifPresent(to -> add(from, to, hasAnswered))));
+        failedProbes = Map.copyOf(misses);
         missedBy.keySet().removeAll(reached);
         misses.keySet().removeAll(reaching);
+        links = measuredLinks();
+        cutOff = beats.keySet().stream()
+                .filter(node -> findFault(node).isPresent())
+                .toList();
     }
 
     private void add(HostPort from, HostPort to, boolean hasAnswered) {
@@ -91,24 +98,23 @@ public final class Reachability {
     }
 
     /**
-     * The server with the most faulty links. Of the two ends of one link, a barred server stays the choice. The server on the leader's
-     * machine is chosen last, because the other end also needs that link for its lease.
-     *
+     * The server with the most faulty links. Of the two ends of one link, a barred server stays the choice. Next comes the server that
+     * fewer partitions need. The server on the leader's machine is chosen last, because the other end also needs that link for its lease.
      */
-    Optional<Blame> findWorst(Predicate<HostPort> isBarred) {
-        List<Link> links = measuredLinks();
+    Optional<Blame> findWorst(Predicate<HostPort> isBarred, Map<HostPort, Integer> neededBy) {
         return links.stream()
-                .filter(link -> link.isBroken() || 2 * link.percent() >= LATE_PERCENT_MIN)
+                .filter(Link::isDoubtful)
                 .map(Link::from)
                 .distinct()
-                .flatMap(node -> findBlame(node, links, isBarred.test(node)).stream())
-                .max(Comparator.comparingInt(Blame::links)
+                .flatMap(node -> findBlame(node, isBarred.test(node)).stream())
+                .max(Comparator.comparingInt((Blame blame) -> blame.peers().size())
                         .thenComparing(blame -> isBarred.test(blame.node()))
+                        .thenComparing(blame -> -neededBy.getOrDefault(blame.node(), 0))
                         .thenComparing(blame -> !blame.node().host().equals(leaderHost))
                         .thenComparing(Blame::node));
     }
 
-    private static Optional<Blame> findBlame(HostPort node, List<Link> links, boolean isBarred) {
+    private Optional<Blame> findBlame(HostPort node, boolean isBarred) {
         int[] others = links.stream()
                 .filter(link -> !link.from().equals(node) && !link.to().equals(node))
                 .mapToInt(Link::worstPercent)
@@ -119,10 +125,10 @@ public final class Reachability {
         }
         int ofOthers = others[others.length / 2];
         // Halving the limit keeps a borderline case from changing back and forth.
-        int limit = Math.max(LATE_PERCENT_MIN, SicknessDetector.SLOWER_TIMES * ofOthers) / (isBarred ? 2 : 1);
+        int limit = LinkQuality.limit(ofOthers) / (isBarred ? 2 : 1);
         List<Link> faulty = links.stream()
                 .filter(link -> link.from().equals(node))
-                .filter(link -> link.percent() >= limit || (link.isBroken() && BROKEN_PERCENT >= limit))
+                .filter(link -> link.percent() >= limit || (link.isBroken() && LinkQuality.BROKEN_PERCENT >= limit))
                 .toList();
         String evidence = faulty.stream()
                 .map(link -> "its link to " + link.to()
@@ -133,18 +139,38 @@ public final class Reachability {
         return faulty.isEmpty()
                 ? Optional.empty()
                 : Optional.of(new Blame(
-                        node, faulty.size(), faulty.stream().anyMatch(link -> link.percent() >= limit), evidence));
+                        node,
+                        faulty.stream().map(Link::to).collect(Collectors.toSet()),
+                        faulty.stream().anyMatch(link -> link.percent() >= limit),
+                        evidence));
+    }
+
+    /** True if a load or a learner writes to some server. */
+    public boolean hasTransfers() {
+        return beats.values().stream()
+                .anyMatch(beat ->
+                        beat.isSetDisks() && beat.getDisks().stream().anyMatch(DiskHealth::isReceivesTransfers));
+    }
+
+    /** True if some link is bad, or halfway there. */
+    boolean hasDoubtfulLink() {
+        return links.stream().anyMatch(Link::isDoubtful);
+    }
+
+    /** The servers that this one has just failed to reach. A server that is cut off stands for all its links, probed or not. */
+    Set<HostPort> unreachedBy(HostPort node) {
+        Set<HostPort> unreached =
+                new HashSet<>(cutOff.contains(node) ? beats.keySet() : failedProbes.getOrDefault(node, Set.of()));
+        unreached.addAll(cutOff);
+        unreached.remove(node);
+        return unreached;
     }
 
     /** Each link that both ends have measured, once for each direction. */
     private List<Link> measuredLinks() {
-        // The bursts of a transfer delay probes too, but do not silence them.
-        boolean isBusy = beats.values().stream()
-                .anyMatch(beat ->
-                        beat.isSetDisks() && beat.getDisks().stream().anyMatch(DiskHealth::isReceivesTransfers));
-        ToIntFunction<LinkHealth> percent =
-                link -> isBusy ? Math.min(link.getLatePercent(), 2 * link.getSilentPercent()) : link.getLatePercent();
-        List<Link> links = new ArrayList<>();
+        boolean hasTransfers = hasTransfers();
+        ToIntFunction<LinkHealth> percent = link -> LinkQuality.latePercent(link, hasTransfers);
+        List<Link> measured = new ArrayList<>();
         beats.forEach((from, near) -> linksOf(near).forEach((address, out) -> {
             HostPort to = byName.get(address);
             Beat far = to == null ? null : beats.get(to);
@@ -155,11 +181,13 @@ public final class Reachability {
                 // TCP needs both directions. If only one end sees delays, the other was paused or restarted.
                 int seenByBoth = Math.min(percent.applyAsInt(out), percent.applyAsInt(back));
                 int paused = Math.max(near.getPausedPercent(), far.getPausedPercent());
-                int worst = isBroken ? BROKEN_PERCENT : Math.max(percent.applyAsInt(out), percent.applyAsInt(back));
-                links.add(new Link(from, to, isBroken, seenByBoth - paused, worst));
+                int worst = isBroken
+                        ? LinkQuality.BROKEN_PERCENT
+                        : Math.max(percent.applyAsInt(out), percent.applyAsInt(back));
+                measured.add(new Link(from, to, isBroken, seenByBoth - paused, worst));
             }
         }));
-        return links;
+        return measured;
     }
 
     private static Map<String, LinkHealth> linksOf(Beat beat) {

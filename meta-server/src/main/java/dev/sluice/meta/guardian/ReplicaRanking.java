@@ -41,6 +41,12 @@ public final class ReplicaRanking {
                 .thenComparing(Comparator.<HostPort>naturalOrder().reversed());
     }
 
+    /** Orders the candidates for primary that have every committed write. The healthiest compares greatest. */
+    static Comparator<HostPort> byHealth(Gpid gpid, ClusterView view) {
+        return Comparator.comparing((HostPort node) -> !view.health(node).isHung(gpid))
+                .thenComparing(node -> !view.health(node).isBarred(gpid));
+    }
+
     static Comparator<HostPort> byData(Gpid gpid, ClusterView view) {
         return Comparator.<HostPort, Ballot>comparing(node ->
                         view.findReplica(node, gpid).map(ReplicaView::ballot).orElse(Ballot.NONE))

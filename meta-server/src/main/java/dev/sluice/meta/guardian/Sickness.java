@@ -26,7 +26,7 @@ public record Sickness(
     public enum Condition {
         /** A write or a read has not returned for seconds. */
         HUNG,
-        /** Its links to other servers are broken, or lose too much. Partitions treat it like a hung server. */
+        /** Its links to other servers are broken, or lose too much. Its replicas leave the partitions that can spare them. */
         UNREACHABLE,
         /** Much slower than the other servers, so its replicas leave their partitions. */
         EVICTED,

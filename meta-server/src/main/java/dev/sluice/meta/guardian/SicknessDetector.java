@@ -3,6 +3,7 @@ package dev.sluice.meta.guardian;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.meta.guardian.Sickness.Condition;
+import dev.sluice.meta.state.MetaState;
 import dev.sluice.wire.internal.Beat;
 import dev.sluice.wire.internal.DiskHealth;
 import dev.sluice.wire.internal.ReadHealth;
@@ -15,7 +16,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides from the heartbeats which disks and servers are sick. It reads no clock and does no I/O.
@@ -29,6 +32,9 @@ public final class SicknessDetector {
 
     static final long SLOW_MS = 15_000;
     static final long UNREACHABLE_MS = 6_000;
+    /** Shorter than that, so that it is known by the time of the verdict which links pass no data. */
+    private static final long CUT_MS = 3_000;
+
     /** How long the replicas of an evicted disk wait for their replacements. */
     static final long REPLACE_MS = 15_000;
 
@@ -56,6 +62,25 @@ public final class SicknessDetector {
 
     private final Map<HostPort, Map<String, History>> histories = new TreeMap<>();
 
+    private final Supplier<Map<HostPort, Integer>> countNeeded;
+
+    /** As of the start of the current link trouble, because its own timeouts remove members at either end. Null without such trouble. */
+    private @Nullable Map<HostPort, Integer> neededBy;
+
+    /** Creates a detector that knows no partitions. */
+    public SicknessDetector() {
+        this(Map::of);
+    }
+
+    /** Creates a detector that prefers to blame the servers which the partitions of the current state can spare. */
+    public SicknessDetector(Supplier<MetaState> state, int minReplicaCount) {
+        this(() -> SickMembers.countNeeded(state.get(), minReplicaCount));
+    }
+
+    private SicknessDetector(Supplier<Map<HostPort, Integer>> countNeeded) {
+        this.countNeeded = countNeeded;
+    }
+
     /** The history of one disk or process. */
     private static final class History {
         private long slowMs;
@@ -64,6 +89,13 @@ public final class SicknessDetector {
         private long lossyMs;
         /** The evidence for the current bar, if that is because of links. */
         private String linkFault = "";
+
+        /** The other ends of the links that have caused the current bar. */
+        private final Set<HostPort> blamedPeers = new HashSet<>();
+
+        private final Map<HostPort, Long> unreachedMs = new HashMap<>();
+
+        private boolean isEvictedForLinks;
 
         private long fastMs;
         /** Negative unless it is evicted. */
@@ -75,6 +107,17 @@ public final class SicknessDetector {
         private void bar() {
             bars += isBarred ? 0 : 1;
             isBarred = true;
+        }
+
+        private BadLinks advanceLinks(long stepMs, Set<HostPort> unreached) {
+            unreachedMs.keySet().retainAll(unreached);
+            Set<HostPort> cut = new HashSet<>();
+            for (HostPort peer : unreached) {
+                if (unreachedMs.merge(peer, stepMs, Long::sum) >= CUT_MS) {
+                    cut.add(peer);
+                }
+            }
+            return new BadLinks(cut, blamedPeers);
         }
 
         private long readmitMs() {
@@ -120,6 +163,11 @@ public final class SicknessDetector {
      * @param beats the latest heartbeat of every server that is not dead and reports its health
      */
     public Map<HostPort, NodeHealth> advance(long elapsedMs, Map<HostPort, Beat> beats, Reachability links) {
+        if (!links.hasDoubtfulLink()) {
+            neededBy = null;
+        } else if (neededBy == null) {
+            neededBy = countNeeded.get();
+        }
         Round round = new Round(Math.min(elapsedMs, STEP_MS_MAX), beats, links);
         Map<HostPort, NodeHealth> verdicts = new TreeMap<>();
         beats.forEach((node, beat) -> verdicts.put(node, round.judge(node, beat)));
@@ -183,7 +231,8 @@ public final class SicknessDetector {
 
         Round(long stepMs, Map<HostPort, Beat> beats, Reachability links) {
             this.links = links;
-            worstLinks = links.findWorst(node -> history(node, PROCESS).isBarred);
+            worstLinks =
+                    links.findWorst(node -> history(node, PROCESS).isBarred, neededBy == null ? Map.of() : neededBy);
             this.stepMs = stepMs;
             latencies = beats.values().stream()
                     .mapToLong(SicknessDetector::worstLatency)
@@ -237,7 +286,12 @@ public final class SicknessDetector {
             if (found.stream().anyMatch(Sickness::isBarred)) {
                 barredServers.add(node);
             }
-            return new NodeHealth(found, waitsMs, areAllBarred || process.isBarred, links.reachesNobody(node));
+            return new NodeHealth(
+                    found,
+                    waitsMs,
+                    areAllBarred || process.isBarred,
+                    links.reachesNobody(node),
+                    process.advanceLinks(stepMs, links.unreachedBy(node)));
         }
 
         private History judgeProcess(HostPort node, Beat beat, boolean mayEvict, List<Sickness> found) {
@@ -253,23 +307,30 @@ public final class SicknessDetector {
             boolean isUnreachable = history.unreachableMs >= UNREACHABLE_MS || history.lossyMs > 0;
             if (isUnreachable) {
                 history.linkFault = cutOff.orElse(history.linkFault);
+                blame.ifPresent(worst -> history.blamedPeers.addAll(worst.peers()));
             } else if (!history.isBarred || history.slowMs >= SLOW_MS) {
                 history.linkFault = "";
+                history.blamedPeers.clear();
             }
+            history.isEvictedForLinks = isUnreachable && (history.isEvictedForLinks || isOnlySuspect(node));
             history.advance(
                     stepMs,
                     history.isSlow(beat.getPausedPercent(), PAUSED_PERCENT_MIN, ofOthers),
                     isUnreachable,
                     mayEvict && !isBusy);
             if (isUnreachable) {
-                found.add(new Sickness(
-                        node,
-                        PROCESS,
-                        Condition.UNREACHABLE,
-                        true,
-                        true,
-                        Set.of(),
-                        history.linkFault + "; partitions continue without this server if they have another member"));
+                found.add(
+                        new Sickness(
+                                node,
+                                PROCESS,
+                                Condition.UNREACHABLE,
+                                true,
+                                history.isEvictedForLinks,
+                                Set.of(),
+                                history.linkFault
+                                        + (history.isEvictedForLinks
+                                                ? "; partitions continue without this server if they have enough other members"
+                                                : "; another server is sick or recovering too, so its replicas stay until they are replaced or block writes")));
             } else if (history.slowMs >= SLOW_MS || history.isBarred) {
                 found.add(slow(
                         node,
@@ -283,6 +344,13 @@ public final class SicknessDetector {
                                         + Math.max(0, ofOthers) + " %"));
             }
             return history;
+        }
+
+        /** True if no other server is barred, except for its link to this one: then the wrong end was blamed first. */
+        private boolean isOnlySuspect(HostPort node) {
+            return barredServers.stream()
+                    .allMatch(other -> other.equals(node)
+                            || history(other, PROCESS).blamedPeers.equals(Set.of(node)));
         }
 
         private History judgeDisk(

@@ -10,6 +10,7 @@ import dev.sluice.meta.guardian.ClusterView;
 import dev.sluice.meta.guardian.EligibleReplicas;
 import dev.sluice.meta.guardian.Guardian;
 import dev.sluice.meta.guardian.GuardianPlan;
+import dev.sluice.meta.guardian.MembershipGate;
 import dev.sluice.meta.guardian.MisplacedPartitions;
 import dev.sluice.meta.guardian.Move;
 import dev.sluice.meta.guardian.NodeRestartPlanner;
@@ -365,31 +366,25 @@ public final class GuardianDriver implements StateListener, ReportListener {
                     GuardianPlan.nothing(nodesOf(registry.directives().learners())), identified.get());
         }
         ClusterView before = registry.view(state);
-        List<MetaRecord> records =
-                new ArrayList<>(NodeRestartPlanner.settle(state, before, registry.minReplicaCount()));
-        records.addAll(PrimaryElection.resume(state, looked, before));
-        records.addAll(BallotRenewal.plan(state.replay(records), looked, before));
+        List<MetaRecord> records = new ArrayList<>();
+        MetaState settled =
+                append(records, state, before, NodeRestartPlanner.settle(state, before, registry.minReplicaCount()));
+        settled = append(records, settled, before, PrimaryElection.resume(state, looked, before));
+        settled = append(records, settled, before, BallotRenewal.plan(settled, looked, before));
         EligibleReplicas eligible = new EligibleReplicas(before, registry.minReplicaCount());
-        MetaState settled = state.replay(records);
         records.addAll(Topology.rackChanges(settled, before));
         GuardianPlan plan;
         if (freeze.level(settled).repairs()) {
-            settled = append(records, settled, eligible.suspend(settled, looked));
-            settled = append(records, settled, eligible.release(settled, looked));
+            settled = append(records, settled, before, eligible.suspend(settled, looked));
+            settled = append(records, settled, before, eligible.release(settled, looked));
             ClusterView view = registry.view(settled);
-            plan = guardians
-                    .get()
-                    .plan(
-                            settled,
-                            looked,
-                            view,
-                            new PendingChanges(
-                                    registry.directives().learners(),
-                                    moves.active(),
-                                    registry.directives().askedToHandOver()));
+            plan = guardians.get().plan(settled, looked, view, pendingChanges());
             if (!plan.configurations().isEmpty()) {
                 settled = append(
-                        records, settled, List.of(new PartitionsConfigured(view.wallMs(), plan.configurations())));
+                        records,
+                        settled,
+                        view,
+                        List.of(new PartitionsConfigured(view.wallMs(), plan.configurations())));
             }
         } else {
             plan = GuardianPlan.nothing(nodesOf(registry.directives().learners()));
@@ -400,9 +395,28 @@ public final class GuardianDriver implements StateListener, ReportListener {
         return new Decision<>(plan, records);
     }
 
-    private static MetaState append(List<MetaRecord> records, MetaState state, List<MetaRecord> more) {
-        records.addAll(more);
-        return state.replay(more);
+    private PendingChanges pendingChanges() {
+        return new PendingChanges(
+                registry.directives().learners(),
+                moves.active(),
+                registry.directives().askedToHandOver());
+    }
+
+    /** Appends the planned records that pass the gate, and returns the state after them. */
+    private MetaState append(List<MetaRecord> records, MetaState state, ClusterView view, List<MetaRecord> planned) {
+        if (planned.isEmpty()) {
+            return state;
+        }
+        List<MetaRecord> admitted = new MembershipGate(state, view, pendingChanges(), registry.minReplicaCount())
+                .admit(
+                        planned,
+                        (next, violation) -> LOG.error(
+                                "{}: keeps its members, because the planned members {} break a rule of the protocol ({}). Report this as a bug",
+                                next.gpid(),
+                                next.members(),
+                                violation));
+        records.addAll(admitted);
+        return state.replay(admitted);
     }
 
     private static Map<Gpid, List<HostPort>> nodesOf(Map<Gpid, Map<HostPort, Long>> learners) {

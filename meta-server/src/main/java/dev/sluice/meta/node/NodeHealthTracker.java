@@ -16,14 +16,15 @@ import org.slf4j.LoggerFactory;
 final class NodeHealthTracker {
     private static final Logger LOG = LoggerFactory.getLogger(NodeHealthTracker.class);
 
-    private final SicknessDetector detector = new SicknessDetector();
+    private final SicknessDetector detector;
     private final Map<HostPort, Beat> beats = new TreeMap<>();
     private volatile Map<HostPort, NodeHealth> verdicts = Map.of();
     private long judgedAtMs;
     private volatile boolean requiresSignatures;
     private Reachability links = new Reachability(Map.of(), Map.of(), "");
 
-    NodeHealthTracker(long nowMs) {
+    NodeHealthTracker(long nowMs, SicknessDetector detector) {
+        this.detector = detector;
         judgedAtMs = nowMs;
     }
 
@@ -75,6 +76,10 @@ final class NodeHealthTracker {
     /** Thread-safe. */
     boolean requiresSignatures() {
         return requiresSignatures;
+    }
+
+    boolean hasTransfers() {
+        return links.hasTransfers();
     }
 
     NodeHealth of(HostPort node) {

@@ -18,6 +18,7 @@ import dev.sluice.meta.guardian.NodeLiveness;
 import dev.sluice.meta.guardian.NodeView;
 import dev.sluice.meta.guardian.ReplicaView;
 import dev.sluice.meta.guardian.Sickness;
+import dev.sluice.meta.guardian.SicknessDetector;
 import dev.sluice.meta.leader.ClusterClock;
 import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.leader.MetaLeader;
@@ -79,7 +80,7 @@ public final class NodeRegistry implements StateListener {
     private final List<ReportListener> listeners = new ArrayList<>();
     private final PeerProbes probes;
     private final AppSizes appSizes = new AppSizes();
-    private volatile NodeHealthTracker health = new NodeHealthTracker(0);
+    private volatile NodeHealthTracker health;
     private long term;
     private long nextListingMs;
     private EventLoop.@Nullable Timer ticking;
@@ -95,6 +96,7 @@ public final class NodeRegistry implements StateListener {
         this.loop = loop;
         this.leader = leader;
         this.options = options;
+        this.health = new NodeHealthTracker(0, new SicknessDetector(leader::state, options.minReplicaCount()));
         this.livenessByNode = new NodeFailureDetector(loop, options.graceMs(), this::onLivenessChanged);
         this.addressChanges = new AddressChanges(sessions, livenessByNode::of, options.graceMs());
         this.directives = new NodeDirectives(
@@ -204,6 +206,11 @@ public final class NodeRegistry implements StateListener {
         return health.requiresSignatures();
     }
 
+    /** True if a load or a learner writes to some replica server. */
+    boolean hasTransfers() {
+        return health.hasTransfers();
+    }
+
     /** The number of members that a write needs. */
     int minReplicaCount() {
         return options.minReplicaCount();
@@ -297,7 +304,7 @@ public final class NodeRegistry implements StateListener {
         evidence.clear();
         appSizes.clear();
         probes.onLeadershipLost();
-        health = new NodeHealthTracker(loop.nowMs());
+        health = new NodeHealthTracker(loop.nowMs(), new SicknessDetector(leader::state, options.minReplicaCount()));
         livenessByNode.clear();
         leader.clock().clear();
         directives.onLeadershipLost();

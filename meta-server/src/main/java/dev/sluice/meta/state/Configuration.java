@@ -52,6 +52,13 @@ public record Configuration(
         return new Configuration(gpid, ballot.next(), newPrimary, newSecondaries);
     }
 
+    /** The next configuration, in which the old primary is a secondary of this one. */
+    public Configuration ledBy(HostPort successor) {
+        return next(
+                successor,
+                members().stream().filter(node -> !node.equals(successor)).toList());
+    }
+
     /** The next configuration, with an additional secondary. */
     public Configuration adding(HostPort secondary) {
         List<HostPort> more = new ArrayList<>(secondaries);

@@ -206,6 +206,53 @@ final class MembershipRulesTest {
                 .isEqualTo(expected);
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            # The successor is the healthiest member.
+            123 123 | evicted handedOver=7, stale failed, ok | asked=7 | 31
+            123 123 | hung handedOver=7, stale failed, ok    | asked=7 | 3
+            12 12   | hung, stale failed                     | none    | same
+            123     | hung handedOver=7, recovering, ok      | asked=7 | 32
+            123     | dead, hung log=9, evicted              | none    | 32
+            123     | dead, evicted log=9, ok                | none    | 32
+            123     | dead, hung, silent                     | none    | 2
+            # A bad link costs no member that is needed.
+            12  | unreachable handedOver=7, ok              | asked=7           | 21
+            123 | unreachable handedOver=7, ok, ok          | asked=7           | 23
+            123 | unreachable handedOver=7, ok, ok          | asked=7 minimum=3 | 213
+            123 | unreachable handedOver=7, ok, unreachable | asked=7           | 213
+            123 | hung handedOver=7, ok, unreachable        | asked=7           | 23
+            # A cut link costs such a member only if writes are blocked anyway.
+            12  | unreachable cut=2 handedOver=7, cut=1     | asked=7           | 2
+            12  | unreachable misses=2 handedOver=7, cut=1  | asked=7           | 2
+            12  | unreachable, cut=1                        | none              | same
+            123 | unreachable cut=2 handedOver=7, cut=1, ok | asked=7 minimum=3 | 312
+            123 | evicted, cut=3, cut=2                     | none              | same
+            1   | cut=2, unreachable                        | none              | same
+            # The second suspect, and the end of a link that the partition does not use, wait for their replacements.
+            123  | ok, ok, secondUnreachable        | none | same
+            123  | cut=3, ok, secondUnreachable     | none | 12
+            1234 | ok, ok, secondUnreachable, ok    | none | 124
+            123  | ok, ok, unreachable blamedFor=4  | none | same
+            123  | ok, ok, unreachable blamedFor=2  | none | 12
+            123  | ok, ok, unreachable blamedFor=45 | none | 12
+            123  | ok, ok, overdue blamedFor=4      | none | 12
+            # A failed member does not count as one that stays.
+            123 123            | ok, stale failed, overdue | none | same
+            123 123            | left, stale failed, ok    | none | same
+            123 123 replicas=2 | ok, stale failed, ok      | none | same
+            1234 1234          | ok, stale failed, ok, ok | add=4 remove=3 minimum=3 | same
+            # A bar keeps out no server that is needed.
+            1   | ok, unreachable                 | none | 2 learns
+            12  | ok, unreachable, recovering     | none | 3 learns
+            12  | ok, unreachable, evicted        | none | same
+            12  | ok, evicted, unreachable        | none | same
+            123 | ok, ok, evicted, recovering     | none | same
+            """)
+    void aSuspicionLeavesNoPartitionWorseOff(String history, String servers, String pending, String expected) {
+        assertThat(decide(history, servers, pending)).isEqualTo(expected);
+    }
+
     /** Returns the guardian's decisions: the new members, the learners, a request for a handover, and the end of a move. */
     private static String decide(String history, String servers, String pending) {
         Map<HostPort, Long> signatures = new TreeMap<>();
@@ -231,12 +278,12 @@ final class MembershipRulesTest {
                 ? Map.of()
                 : Map.of(P, new Move(move.get("add"), move.get("primary"), move.get("remove"), untilMs));
         MetaState state = history(history);
-        return describe(new Guardian(0, LearnerAdmission.ANY, guard, minimum)
-                .plan(
-                        state,
-                        List.of(P),
-                        servers(state, servers),
-                        new PendingChanges(Map.of(P, signatures), moves, asked)));
+        ClusterView view = servers(state, servers);
+        PendingChanges changes = new PendingChanges(Map.of(P, signatures), moves, asked);
+        GuardianPlan plan =
+                new Guardian(0, LearnerAdmission.ANY, guard, minimum).plan(state, List.of(P), view, changes);
+        assertThat(plan.configurations()).allMatch(new MembershipGate(state, view, changes, minimum)::allows);
+        return describe(plan);
     }
 
     private static String describe(GuardianPlan plan) {

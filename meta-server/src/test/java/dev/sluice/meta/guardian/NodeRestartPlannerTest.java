@@ -111,6 +111,7 @@ class NodeRestartPlannerTest {
     @CsvSource(delimiter = '|', textBlock = """
             123               | arriving, silent log=9, ok | 32
             123               | arriving, failed log=9, ok | 32
+            123               | arriving, hung log=9, ok   | 32
             123               | silent, arriving, log=9    | 13
             123               | ok, arriving, log=9        | 13
             123               | arriving, arriving, silent | same
@@ -134,8 +135,12 @@ class NodeRestartPlannerTest {
     void aRestartLeavesThePartitionToMembersWithAllWrites(String history, String servers, String expected) {
         MetaState state = history(history);
 
-        assertThat(outcome(state, NodeRestartPlanner.settle(state, servers(state, servers), 2)))
-                .isEqualTo(expected);
+        ClusterView view = servers(state, servers);
+        List<MetaRecord> planned = NodeRestartPlanner.settle(state, view, 2);
+
+        assertThat(new MembershipGate(state, view, PendingChanges.NONE, 2).admit(planned, (next, violation) -> {}))
+                .isEqualTo(planned);
+        assertThat(outcome(state, planned)).isEqualTo(expected);
     }
 
     @Test

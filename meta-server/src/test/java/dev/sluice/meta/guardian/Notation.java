@@ -198,6 +198,8 @@ final class Notation {
         private final List<Sickness> sicknesses = new ArrayList<>();
         private final Map<HostPort, Long> caughtUp = new HashMap<>();
         private final Set<HostPort> unreachable = new HashSet<>();
+        private final Set<HostPort> cut = new HashSet<>();
+        private final Set<HostPort> blamed = new HashSet<>();
         private NodeLiveness liveness = NodeLiveness.LIVE;
         private NodeCapacity capacity = NodeCapacity.UNLIMITED;
         private ReplicaView.Role role = ReplicaView.Role.INACTIVE;
@@ -249,6 +251,9 @@ final class Notation {
                 case "hung", "unreachable" -> sicken(Condition.valueOf(constant), true);
                 case "evicted", "recovering" -> sicken(Condition.valueOf(constant), false);
                 case "overdue" -> sicken(Condition.EVICTED, true);
+                case "secondUnreachable" -> sicken(Condition.UNREACHABLE, false);
+                case "cut" -> cut.addAll(nodes(word.value()));
+                case "blamedFor" -> blamed.addAll(nodes(word.value()));
                 case "stall" -> waitMs = 1_000L * word.number();
                 case "isolated" -> reachesNobody = true;
                 // Its copy
@@ -301,7 +306,7 @@ final class Notation {
                     hasLeft,
                     rack,
                     capacity,
-                    new NodeHealth(sicknesses, Map.of(P, waitMs), false, reachesNobody));
+                    new NodeHealth(sicknesses, Map.of(P, waitMs), false, reachesNobody, new BadLinks(cut, blamed)));
         }
     }
 }

@@ -42,7 +42,7 @@ class ReachabilityTest {
         }
 
         assertThat(new Reachability(beats, Map.of(), "127.0.0.3")
-                        .findWorst(node -> false)
+                        .findWorst(node -> false, Map.of())
                         .map(blame -> Integer.toString(blame.node().port()))
                         .orElse(""))
                 .isEqualTo(blamed);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
+import dev.sluice.meta.state.MetaState;
 import dev.sluice.wire.internal.Beat;
 import dev.sluice.wire.internal.DiskHealth;
 import dev.sluice.wire.internal.LinkHealth;
@@ -12,6 +13,7 @@ import dev.sluice.wire.internal.ReadHealth;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -21,7 +23,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class SicknessDetectorTest {
     private static final long SLOW_MICROS = 200_000;
 
-    private final SicknessDetector detector = new SicknessDetector();
+    private MetaState state = MetaState.EMPTY;
+    private final SicknessDetector detector = new SicknessDetector(() -> state, 2);
     private final Map<HostPort, Beat> beats = new TreeMap<>();
     private Map<HostPort, NodeHealth> verdicts = Map.of();
     private Reachability links = new Reachability(Map.of(), Map.of(), "");
@@ -136,7 +139,7 @@ class SicknessDetectorTest {
 
     @Test
     void slowReadsEvictADiskUnlessItsQueueOrAStarvedProcessExplainsThem() {
-        beats.keySet().forEach(node -> disk(node.port()).setReads(new ReadHealth(100, 0, 0, 0)));
+        beats.values().forEach(beat -> beat.getDisks().get(0).setReads(new ReadHealth(100, 0, 0, 0)));
         disk(1).setReads(new ReadHealth(350_000, 0, 0, 5_000));
         assertThat(after(600_000)).as("busy with cold reads").isEmpty();
 
@@ -241,12 +244,73 @@ class SicknessDetectorTest {
         assertThat(after(1_000)).containsExactly("1  unreachable");
     }
 
-    /** All other links are healthy. */
+    @ParameterizedTest
+    @CsvSource({"23, 1", "13, 2", "234, 2", "23 replicas=2, 2", "234 replicas=4, 2", "23 drop, 2"})
+    void theEndThatPartitionsCouldSpareWhenTheLinkBrokeIsBlamed(String history, int blamed) {
+        after(1_000);
+        state = Notation.history(history);
+        linkN1AndN2(false, 0);
+        after(1_000);
+        state = Notation.history(blamed + "3");
+
+        assertThat(after(5_000)).containsExactly(blamed + "  unreachable");
+    }
+
+    @Test
+    void aSecondServerWithBadLinksKeepsItsReplicasUntilTheFirstIsReadmitted() {
+        detector.restore(node(3), List.of(""));
+        linkN1AndN2(true, 50);
+        assertThat(after(SicknessDetector.READMIT_MS - 1_000)).containsExactly("2  unreachable", "3  recovering");
+        assertThat(health(2).isOverdue(P)).isFalse();
+        assertThat(health(2).sicknesses().get(0).evidence()).contains("its replicas stay");
+
+        after(2_000);
+        assertThat(health(2).isOverdue(P)).isTrue();
+        disk(4).setWaitMs(8_000);
+        after(2_000);
+        assertThat(health(2).isOverdue(P)).isTrue();
+    }
+
+    @Test
+    void blamingTheWrongEndFirstDelaysNoEviction() {
+        linkN1AndN2(true, 50);
+        after(1_000);
+        setLinks("12 21 13 31", true, 50);
+
+        assertThat(after(1_000)).contains("1  unreachable");
+        assertThat(health(1).isOverdue(P)).isTrue();
+        assertThat(health(1).links().blamed()).containsOnly(node(2), node(3));
+        linkN1AndN2(true, 0);
+        after(60_000);
+        assertThat(health(1).links()).isEqualTo(BadLinks.NONE);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"12, 2, ''", "21 31 41, 234, 1", "12 13 14, 234, 1"})
+    void aLinkIsCutAfterThreeSecondsWithoutData(String broken, String ofN1, String ofN2) {
+        setLinks(broken, false, 0);
+        after(2_000);
+        assertThat(health(1).links().cut()).isEmpty();
+        after(1_000);
+        assertThat(health(1).links().cut()).hasSameElementsAs(Notation.nodes(ofN1));
+        assertThat(health(2).links().cut()).isEqualTo(Set.copyOf(Notation.nodes(ofN2)));
+        setLinks(broken, true, 0);
+        after(1_000);
+        setLinks(broken, false, 0);
+        after(1_000);
+        assertThat(health(1).links().cut()).isEmpty();
+    }
+
     private void linkN1AndN2(boolean passes, int latePercent) {
+        setLinks("12 21", passes, latePercent);
+    }
+
+    /** A link is written as the digits of its two servers. All other links are healthy. */
+    private void setLinks(String faulty, boolean passes, int latePercent) {
         beats.forEach((from, beat) -> beats.keySet().stream()
                 .filter(to -> !to.equals(from))
                 .forEach(to -> {
-                    boolean isOther = from.port() > 2 || to.port() > 2;
+                    boolean isOther = !faulty.contains(Notation.digits(List.of(from, to)));
                     beat.putToReached(to.toString(), isOther || passes);
                     beat.putToLinks(to.toString(), new LinkHealth(isOther ? 0 : latePercent, 0));
                 }));
@@ -259,7 +323,7 @@ class SicknessDetectorTest {
         }
         return verdicts.values().stream()
                 .flatMap(health -> health.sicknesses().stream())
-                .map(each -> each.node().port() + " " + each.directory() + " "
+                .map(each -> Notation.digits(List.of(each.node())) + " " + each.directory() + " "
                         + each.condition().word())
                 .toList();
     }
@@ -277,6 +341,6 @@ class SicknessDetectorTest {
     }
 
     private static HostPort node(int number) {
-        return new HostPort("10.0.0.1", number);
+        return Clusters.n(number);
     }
 }

@@ -1,0 +1,24 @@
+package dev.sluice.meta.guardian;
+
+import dev.sluice.wire.internal.LinkHealth;
+
+/** The definition of a bad link, for replica servers and meta servers alike. Late probes count only if both ends see them. */
+public final class LinkQuality {
+    /** A link is faulty if this share of its probes is late. That takes a loss of about one packet in six. */
+    public static final int LATE_PERCENT_MIN = 25;
+
+    /** What a link without any answer counts as. */
+    public static final int BROKEN_PERCENT = 50;
+
+    private LinkQuality() {}
+
+    /** The share of late probes at one end. The bursts of a transfer delay probes too, but do not silence them. */
+    public static int latePercent(LinkHealth link, boolean hasTransfers) {
+        return hasTransfers ? Math.min(link.getLatePercent(), 2 * link.getSilentPercent()) : link.getLatePercent();
+    }
+
+    /** The share of late probes from which a link is bad, given the share on the links among the other servers. */
+    public static int limit(int ofOthers) {
+        return Math.max(LATE_PERCENT_MIN, SicknessDetector.SLOWER_TIMES * ofOthers);
+    }
+}
