@@ -189,7 +189,7 @@ struct Beat {
 
 // SLUICE_PROBE: a stream whose receiver returns each frame. SLUICE_PROBE_BACK: the meta leader has a follower probe the leader's port.
 struct Probe {
-    1: optional bool failed;         // in the reply to SLUICE_PROBE_BACK: the leader's link is faulty
+    1: optional bool failed;         // in SLUICE_PROBE_BACK and its reply: the link is faulty at the sender's end
     2: optional string padding;      // makes the frame larger than any packet
 }
 

@@ -7,14 +7,17 @@ import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.RpcClient;
 import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.time.EventLoop;
+import dev.sluice.meta.guardian.LinkQuality;
 import dev.sluice.meta.guardian.NodeLiveness;
 import dev.sluice.wire.internal.LinkHealth;
 import dev.sluice.wire.internal.Probe;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -25,7 +28,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Transfers the leadership of a meta server whose port is blocked, or whose network card is bad. Raft's small heartbeats keep it the
  * leader, while replica servers cannot renew their leases. All members therefore probe each other, and the leader asks the followers for
- * their results.
+ * their results. As between replica servers, a link is bad if it passes nothing for seconds, or if both ends find its {@link LinkQuality}
+ * poor. A leader that merely pauses delays the probes of the followers, but not its own.
  */
 public final class LeaderPortWatch {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderPortWatch.class);
@@ -33,10 +37,8 @@ public final class LeaderPortWatch {
     private static final int FAILED_ROUNDS_MIN = 5;
     /** A bad link delays the answers of the witnesses too. */
     private static final int ANSWER_MS = 5_000;
-    /** Lower than for replica servers, because a transfer costs no redundancy. */
-    private static final int LATE_PERCENT_MIN = 15;
-
-    private static final int WORSE_TIMES = 3;
+    /** The time constant of the average of pauses. */
+    private static final double AVERAGE_MS = 10_000;
 
     private final EventLoop loop;
     private final RpcClient rpc;
@@ -46,7 +48,14 @@ public final class LeaderPortWatch {
     private final TreeSet<HostPort> witnesses = new TreeSet<>();
     private final PortProbes probes;
     private Map<HostPort, Boolean> reached = Map.of();
+
+    /** The members that have answered no probe since they last asked for this server's result. */
+    private final Set<HostPort> silentSinceAsked = new HashSet<>();
+
+    private boolean hasBlamed;
+    private double pausedShare;
     private int failedRounds;
+    private long nextTransferMs = Long.MIN_VALUE;
     private int transfers;
 
     public LeaderPortWatch(
@@ -69,8 +78,8 @@ public final class LeaderPortWatch {
         handlers.on(
                 InternalRpcs.PROBE_BACK,
                 RpcHandlers.Access.SERVERS,
-                (caller, header, request, responder) -> loop.execute(() ->
-                        responder.reply(new Probe().setFailed(isToBlame(Objects.requireNonNull(caller.server()))))));
+                (caller, header, request, responder) ->
+                        loop.execute(() -> responder.reply(testify(Objects.requireNonNull(caller.server()), request))));
         loop.execute(() -> {
             probe(self);
             check(self);
@@ -78,22 +87,44 @@ public final class LeaderPortWatch {
     }
 
     private void probe(HostPort self) {
-        loop.schedule(PortProbes.ROUND_MS, () -> probe(self));
+        long startedMs = loop.nowMs();
+        loop.schedule(PortProbes.ROUND_MS, () -> {
+            long gapMs = Math.min(loop.nowMs() - startedMs, 2L * ROUND_MS);
+            pausedShare += (gapMs - PortProbes.ROUND_MS - pausedShare * gapMs) / AVERAGE_MS;
+            probe(self);
+        });
         reached = probes.probe(
                 members.get().stream().filter(member -> !member.equals(self)).toList());
+        silentSinceAsked.removeIf(member -> !isBroken(member));
     }
 
-    /** True if the link to the leader is faulty, and the link to another member is much better. */
-    private boolean isToBlame(HostPort leader) {
-        int percent = latePercent(leader);
-        return percent >= LATE_PERCENT_MIN
-                && reached.keySet().stream().anyMatch(other -> WORSE_TIMES * latePercent(other) < percent);
+    /** Says whether the link to the leader is bad, and the link to another member is much better. */
+    private Probe testify(HostPort leader, Probe request) {
+        // An older leader does not describe its end.
+        boolean isSeenByLeader = !request.isSetFailed() || request.isFailed();
+        // Separate pauses must not add up to one long outage.
+        boolean isOneOutage = isBroken(leader) && (!hasBlamed || silentSinceAsked.contains(leader));
+        int percent = worstPercent(leader);
+        hasBlamed = (isSeenByLeader || isOneOutage)
+                && reached.keySet().stream().anyMatch(other -> percent >= LinkQuality.limit(worstPercent(other)));
+        silentSinceAsked.add(leader);
+        return new Probe().setFailed(hasBlamed);
+    }
+
+    private boolean isBroken(HostPort member) {
+        return !reached.getOrDefault(member, true);
+    }
+
+    private boolean isLossy(HostPort member) {
+        return latePercent(member) - 100 * pausedShare >= LinkQuality.LATE_PERCENT_MIN;
+    }
+
+    private int worstPercent(HostPort member) {
+        return Math.max(latePercent(member), isBroken(member) ? LinkQuality.BROKEN_PERCENT : 0);
     }
 
     private int latePercent(HostPort member) {
-        return reached.getOrDefault(member, true)
-                ? probes.health().getOrDefault(member, new LinkHealth()).getLatePercent()
-                : 100;
+        return LinkQuality.latePercent(probes.health().getOrDefault(member, new LinkHealth()), registry.hasTransfers());
     }
 
     private boolean lacksMostNodes() {
@@ -107,8 +138,12 @@ public final class LeaderPortWatch {
         List<HostPort> group = registry.livenessByNode().isEmpty() ? List.of() : members.get();
         witnesses.retainAll(group);
         failedRounds = witnesses.size() > group.size() / 2 ? failedRounds + 1 : 0;
-        if (failedRounds >= FAILED_ROUNDS_MIN) {
+        // The share of late probes already covers many rounds.
+        boolean isLasting = failedRounds >= FAILED_ROUNDS_MIN
+                || witnesses.stream().filter(this::isLossy).count() > group.size() / 2;
+        if (isLasting && loop.nowMs() >= nextTransferMs) {
             failedRounds = 0;
+            nextTransferMs = loop.nowMs() + (long) FAILED_ROUNDS_MIN * ROUND_MS;
             LOG.error(
                     "{} cannot connect to {} reliably: transferring the leadership. Check its firewall and network card",
                     witnesses,
@@ -126,7 +161,8 @@ public final class LeaderPortWatch {
 
     /** A follower that does not answer is a witness only if the replica servers are missing too. */
     private void ask(HostPort follower) {
-        var unused = rpc.call(follower, InternalRpcs.PROBE_BACK, RequestHeader.toServer(ANSWER_MS), new Probe())
+        Probe ownEnd = new Probe().setFailed(isBroken(follower) || isLossy(follower));
+        var unused = rpc.call(follower, InternalRpcs.PROBE_BACK, RequestHeader.toServer(ANSWER_MS), ownEnd)
                 .whenComplete((reply, failure) -> loop.execute(() -> {
                     if (reply != null ? reply.isFailed() : lacksMostNodes()) {
                         witnesses.add(follower);

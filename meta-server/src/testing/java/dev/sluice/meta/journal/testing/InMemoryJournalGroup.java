@@ -59,6 +59,7 @@ public final class InMemoryJournalGroup {
     private long elections;
     private long imagesSent;
     private boolean leaseIsChecked = true;
+    private long electionMs;
     private long doubtMs;
     private long commitsResumeAtMs = Long.MIN_VALUE;
 
@@ -94,6 +95,7 @@ public final class InMemoryJournalGroup {
         this.time = time;
         this.chance = chance;
         this.options = options;
+        this.electionMs = options.electionMs();
         this.reach = reach;
         this.addresses = List.copyOf(addresses);
         this.members = new Member[addresses.size()];
@@ -150,6 +152,11 @@ public final class InMemoryJournalGroup {
         leaseIsChecked = false;
     }
 
+    /** Overrides {@link Options#electionMs}. */
+    public void setElectionMs(long ms) {
+        electionMs = ms;
+    }
+
     /** Reports the outcome of the next proposal as unknown, and commits it {@code ms} later. The leader keeps leading. */
     public void doubtNextProposal(long ms) {
         doubtMs = ms;
@@ -183,7 +190,7 @@ public final class InMemoryJournalGroup {
             majorityAtMs = nowMs;
             members[leader].renewLease();
             commit();
-        } else if (nowMs - majorityAtMs > options.electionMs()) {
+        } else if (nowMs - majorityAtMs > electionMs) {
             elect();
         }
         for (Member member : members) {
@@ -244,7 +251,7 @@ public final class InMemoryJournalGroup {
     private void loseLeadership(Member old) {
         List<InFlight> lost = keepSomeInFlight();
         boolean hears = reachesMajority(old.index);
-        long longestMs = hears ? options.electionMs() : ELECTIONS_UNTIL_ALONE * options.electionMs();
+        long longestMs = hears ? electionMs : ELECTIONS_UNTIL_ALONE * electionMs;
         long laterMs = hears && chance.nextInt(3) > 0 ? 0 : chance.nextInt((int) longestMs);
         old.lost = () -> old.loseLeadership(lost);
         time.schedule(leaseIsChecked || hears ? laterMs : longestMs, old::notifyLeadershipLost);
