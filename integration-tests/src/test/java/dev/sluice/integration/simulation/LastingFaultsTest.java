@@ -133,6 +133,7 @@ final class LastingFaultsTest {
     void nobodyIsEvicted(Harmless fault, long seed) {
         ThreeMachines three = new ThreeMachines(seed);
         SimulatedNode node = three.machine((int) (seed % 2));
+        long elections = three.cluster.journals().elections();
         three.startClients();
         switch (fault) {
             case SHORT_OUTAGE -> {
@@ -165,5 +166,6 @@ final class LastingFaultsTest {
             three.scenario.run(1_000);
             assertThat(three.scenario.leader().registry().sicknesses()).isEmpty();
         }
+        assertThat(three.cluster.journals().elections()).isEqualTo(elections);
     }
 }
