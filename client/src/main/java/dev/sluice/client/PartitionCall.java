@@ -11,9 +11,12 @@ import dev.sluice.common.rpc.WriteStamp;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.wire.WireLong;
 import dev.sluice.wire.data.ScanResponse;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.thrift.TBase;
 import org.jspecify.annotations.Nullable;
 
@@ -105,6 +108,9 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
     private int attempts;
     /** Whether the latest attempt is in flight. An abandoned attempt may still deliver a result, but its failure is ignored. */
     private boolean attempting;
+
+    /** The server of each attempt that was sent and timed out. */
+    private volatile List<HostPort> timedOut = List.of();
 
     private boolean refreshNext;
     private boolean isWrite;
@@ -245,7 +251,7 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
             fail(ErrorCode.ERR_TIMEOUT, "the deadline passed before the request could be sent to " + server);
             return;
         }
-        int timeout = (int) Math.min(left, context.options().attemptTimeoutMs());
+        int timeout = (int) Math.min(left, attemptTimeoutMs(server));
         RequestHeader header = RequestHeader.toPartition(place.gpid(), timeout, target.hash())
                 .atEpoch(epoch == null ? 0 : epoch.epoch());
         if (survivor != null) {
@@ -277,9 +283,21 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
                 context.routing().survivors().onFailure(place.gpid(), server);
             }
             if (end(attempt)) {
+                if (failure instanceof RpcException known
+                        && known.error() == ErrorCode.ERR_TIMEOUT
+                        && !known.isUnsent()) {
+                    timedOut =
+                            Stream.concat(timedOut.stream(), Stream.of(server)).toList();
+                }
                 onFailure(place.gpid() + " on " + server, failure);
             }
         });
+    }
+
+    /** Doubles with each timeout, so that a slow request finishes. {@link #onSilence} notices a failover however long the attempt is. */
+    private long attemptTimeoutMs(HostPort server) {
+        return (long) context.options().attemptTimeoutMs()
+                << Math.min(Collections.frequency(timedOut, server), Integer.SIZE);
     }
 
     private CompletableFuture<?> sendBackup(Routing.Place place, HostPort server) {

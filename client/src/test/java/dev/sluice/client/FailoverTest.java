@@ -134,6 +134,32 @@ class FailoverTest {
     }
 
     @Test
+    void requestsThatNeedLongerThanTheFirstAttemptFinish() {
+        cluster.delaysMs.put(old, 7_000);
+        cluster.rpc.sent.clear();
+
+        List<CompletableFuture<?>> slow = List.of(
+                orders.put(KEY, KEY, KEY), orders.get(KEY, KEY), orders.batchGet(List.of(new RowKey(KEY, KEY))));
+        time.advance(ClientOptions.DEFAULTS.timeoutMs());
+
+        slow.forEach(one -> assertThat(one).isCompleted());
+        assertThat(cluster.rpc.sentTo(old, DataRpcs.PUT)).isEqualTo(3);
+    }
+
+    @Test
+    void onlyTimeoutsOfTheSameServerLengthenAnAttempt() {
+        cluster.rpc.silence(old);
+        cluster.refuse(successor, ErrorCode.ERR_NETWORK_FAILURE, ErrorCode.ERR_TIMEOUT);
+
+        CompletableFuture<?> read = orders.get(KEY, KEY);
+        time.advance(3_000);
+        cluster.move(partition, successor);
+        time.advance(3_000);
+
+        assertThat(read).isCompleted();
+    }
+
+    @Test
     void nonIdempotentWriteIsNotResentIfOldPrimaryMayHaveIt() {
         cluster.refuse(old, ErrorCode.ERR_TIMEOUT);
         CompletableFuture<Long> incr = orders.incr(KEY, KEY, 1);

@@ -173,7 +173,7 @@ class TableTest {
         CompletableFuture<Void> put = orders.put(bytes("k"), bytes("s"), bytes("2"));
         time.advance(ClientOptions.DEFAULTS.timeoutMs());
 
-        assertFails(put, ErrorCode.ERR_TIMEOUT, "gave up after 7 attempts in 15000 ms");
+        assertFails(put, ErrorCode.ERR_TIMEOUT, "gave up after 4 attempts in 15000 ms");
     }
 
     @Test
