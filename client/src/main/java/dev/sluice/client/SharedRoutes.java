@@ -76,9 +76,8 @@ public final class SharedRoutes {
         }
     }
 
-    public CompletableFuture<ClusterInfoResponse> clusterInfo() {
-        return metas.call(
-                "cluster info", AdminRpcs.CLUSTER_INFO, new ClusterInfoRequest(), ClusterInfoResponse::getErr);
+    public CompletableFuture<ClusterInfoResponse> clusterInfo(ClusterInfoRequest request) {
+        return metas.call("cluster info", AdminRpcs.CLUSTER_INFO, request, ClusterInfoResponse::getErr);
     }
 
     public Set<String> appsWithStaleReads() {

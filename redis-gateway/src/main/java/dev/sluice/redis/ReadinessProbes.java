@@ -6,6 +6,7 @@ import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.RpcClient;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.time.EventLoop;
+import dev.sluice.wire.admin.ClusterInfoRequest;
 import dev.sluice.wire.admin.ClusterInfoResponse;
 import dev.sluice.wire.admin.QueryMetaLeaderRequest;
 import java.util.HashMap;
@@ -13,7 +14,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,23 +25,36 @@ import org.slf4j.LoggerFactory;
 final class ReadinessProbes implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReadinessProbes.class);
     private static final long LEADER_GAP_MS = 1_000;
-    private static final int TICKS_PER_PROBE = 2;
+    private static final int TICKS_PER_ROUND = 2;
+    /** How many gateways probe a calm link in one round. More of them take turns. */
+    private static final int GATEWAYS_PER_ROUND = 250;
+    /** The rounds between the probes of a calm link while nobody checks the readiness. */
+    private static final int IDLE_ROUNDS = 20;
+
+    private static final long IDLE_AFTER_MS = 60_000;
+    /** A new gateway has seen no fault yet, and must not make the others believe that theirs are not shared. */
+    private static final long FIRST_REPORT_MS = 15_000;
+
     private static final int TIMEOUT_MS = 10_000;
     /** Fills even a jumbo frame. */
     private static final String PADDING = " ".repeat(9_000);
 
     private final ReadinessRules rules = new ReadinessRules();
     private final EventLoop loop;
-    private final Supplier<CompletableFuture<ClusterInfoResponse>> clusterInfo;
+    private final Function<ClusterInfoRequest, CompletableFuture<ClusterInfoResponse>> clusterInfo;
     private final RpcClient small;
     private final RpcClient large;
+    private final long id = ThreadLocalRandom.current().nextLong();
     private long ticks;
+    private long checkedMs;
+    private int gatewayCount;
+    private volatile long idleFromMs = Long.MIN_VALUE;
     private volatile Optional<String> problem = rules.findProblem();
 
     /** @param transports called twice, because a large probe that is stuck must not block the small ones */
     ReadinessProbes(
             EventLoop loop,
-            Supplier<CompletableFuture<ClusterInfoResponse>> clusterInfo,
+            Function<ClusterInfoRequest, CompletableFuture<ClusterInfoResponse>> clusterInfo,
             Supplier<RpcClient> transports) {
         this.loop = loop;
         this.clusterInfo = clusterInfo;
@@ -51,16 +67,23 @@ final class ReadinessProbes implements AutoCloseable {
         loop.execute(this::tick);
     }
 
-    /** Thread-safe. */
+    /** Answers a readiness check. Thread-safe. */
     Optional<String> findProblem() {
+        idleFromMs = loop.nowMs() + IDLE_AFTER_MS;
         return problem;
     }
 
     private void askLeader() {
+        ClusterInfoRequest request = new ClusterInfoRequest();
+        if (checkedMs > 0) {
+            request.setGatewayId(id).setFaults(checkedMs >= FIRST_REPORT_MS ? rules.faults() : null);
+        }
+        // Counted from the request, because reports are most urgent when the links are slow.
+        long nextMs = loop.nowMs() + LEADER_GAP_MS;
         var unused = clusterInfo
-                .get()
+                .apply(request)
                 .whenComplete((info, failure) -> loop.execute(() -> {
-                    loop.schedule(LEADER_GAP_MS, this::askLeader);
+                    loop.schedule(Math.max(0, nextMs - loop.nowMs()), this::askLeader);
                     if (failure != null) {
                         LOG.debug("Cannot ask for the replica servers", failure);
                     } else if (Wire.error(info.getErr()).isOk()) {
@@ -80,6 +103,10 @@ final class ReadinessProbes implements AutoCloseable {
         if (info.isSetClusterId()) {
             List.of(small, large).forEach(rpc -> rpc.expectCluster(info.getClusterId(), info.isAllCheckClusterId()));
         }
+        gatewayCount = info.getGatewayCount();
+        if (info.isSetSharedFaults()) {
+            rules.onSharedFaults(info.getSharedFaults());
+        }
         rules.onLeaderAnswer(
                 info.getValues().get(info.getKeys().indexOf("primary_meta_server")), counts, info.getNodeGraceMs());
     }
@@ -93,14 +120,25 @@ final class ReadinessProbes implements AutoCloseable {
                     why -> LOG.warn("The gateway is not ready: {}", why), () -> LOG.info("The gateway is ready"));
         }
         problem = found;
-        if (++ticks % TICKS_PER_PROBE == 0) {
-            rules.links().forEach((server, link) -> {
-                probe(small, server, "", link, isAnswered -> {});
-                if (link.beginLargeProbe()) {
-                    probe(large, server, PADDING, link, link::endLargeProbe);
-                }
-            });
+        checkedMs = loop.nowMs() < idleFromMs ? checkedMs + ServerLink.TICK_MS : 0;
+        if (++ticks % TICKS_PER_ROUND == 0) {
+            probeRound(ticks / TICKS_PER_ROUND);
         }
+    }
+
+    private void probeRound(long round) {
+        int turns = checkedMs == 0 ? IDLE_ROUNDS : Math.min(IDLE_ROUNDS, 1 + (gatewayCount - 1) / GATEWAYS_PER_ROUND);
+        rules.links().forEach((server, link) -> {
+            if (link.isCalm() && round % turns != 0) {
+                return;
+            }
+            if (link.beginSmallProbe()) {
+                probe(small, server, "", link, isAnswered -> link.endSmallProbe());
+            }
+            if (link.beginLargeProbe()) {
+                probe(large, server, PADDING, link, link::endLargeProbe);
+            }
+        });
     }
 
     private void probe(RpcClient rpc, HostPort server, String padding, ServerLink link, Consumer<Boolean> onEnd) {
@@ -110,7 +148,10 @@ final class ReadinessProbes implements AutoCloseable {
                         RequestHeader.toServer(TIMEOUT_MS),
                         new QueryMetaLeaderRequest().setPadding(padding))
                 .whenComplete((reply, failure) -> loop.execute(() -> {
-                    if (reply != null && Wire.find(reply.getLeader()).isPresent()) {
+                    boolean hasLeader =
+                            reply != null && Wire.find(reply.getLeader()).isPresent();
+                    link.setLeaderless(reply != null && !hasLeader);
+                    if (hasLeader) {
                         link.resetAbsence();
                     }
                     onEnd.accept(reply != null);

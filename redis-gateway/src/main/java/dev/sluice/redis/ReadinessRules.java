@@ -1,16 +1,19 @@
 package dev.sluice.redis;
 
 import dev.sluice.common.HostPort;
+import dev.sluice.wire.admin.GatewayFaults;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
- * Decides whether a load balancer should prefer other gateways. A fault that affects most links is this machine's, and counts at once. A
- * fault of one server affects all gateways alike, so the cluster first gets the time to move that server's primaries.
+ * Decides whether a load balancer should prefer other gateways, so a fault that they share does not count. Without news of the others, every
+ * fault is this gateway's own. A fault of most links counts at once. With a fault of one link, the cluster first gets the time to move that
+ * server's primaries.
  */
 final class ReadinessRules {
     private static final long FAILOVER_MS_MIN = 8_000;
@@ -18,6 +21,12 @@ final class ReadinessRules {
     /** The time in which the cluster replaces a primary or meta leader that is only half broken. */
     private static final long EVICTION_MS = 20_000;
 
+    /** A silent server is reported early, so that the other gateways know of it before they would become unready. */
+    private static final long REPORTED_SILENCE_MS = 2_000;
+
+    private GatewayFaults shared = new GatewayFaults();
+    private long sharedAgeMs;
+    private long leaderAgeMs;
     private final Map<HostPort, ServerLink> links = new TreeMap<>();
     private Map<HostPort, Integer> primaryCounts = Map.of();
     private String leader = "";
@@ -37,15 +46,50 @@ final class ReadinessRules {
         counts.keySet().forEach(server -> links.computeIfAbsent(server, any -> new ServerLink()));
         if (!from.equals(leader)) {
             leader = from;
+            leaderAgeMs = 0;
             // A new leader starts the grace period over.
             links.values().stream().filter(link -> link.absentMs() < failoverMs).forEach(ServerLink::resetAbsence);
         }
     }
 
+    void onSharedFaults(GatewayFaults faults) {
+        shared = faults;
+        sharedAgeMs = 0;
+    }
+
     void onTick() {
         leaderSilentMs += ServerLink.TICK_MS;
-        links.values().forEach(ServerLink::onTick);
-        hasReachedMost |= isMost(servers(ServerLink::hasPassed));
+        leaderAgeMs += ServerLink.TICK_MS;
+        sharedAgeMs += ServerLink.TICK_MS;
+        if (sharedAgeMs >= FAILOVER_MS_MIN) {
+            shared = new GatewayFaults();
+        }
+        links.forEach((server, link) -> {
+            link.onTick(shared);
+            // A new leader counts no primaries on the servers that have yet to find it.
+            if (!hasPrimaries(server) && leaderAgeMs >= failoverMs) {
+                link.resetServing();
+            }
+        });
+        if (!links.isEmpty() && links.values().stream().allMatch(ServerLink::isLeaderless)) {
+            // No leader can compare the gateways, but none of them reaches more than every server.
+            leaderSilentMs = 0;
+            links.values().forEach(ServerLink::resetAbsence);
+        }
+        if (silentLinks().count() <= shared.getSilentServers()) {
+            silentLinks().forEach(ServerLink::resetServing);
+        }
+        hasReachedMost = hasReachedMost || isMost(servers(ServerLink::hasPassed));
+    }
+
+    /** What this gateway reports, whether or not the others share it. */
+    GatewayFaults faults() {
+        int[] lateMs =
+                links.values().stream().mapToInt(ServerLink::lateMs).sorted().toArray();
+        return new GatewayFaults(
+                lateMs.length == 0 ? 0 : lateMs[(lateMs.length - 1) / 2],
+                linksToPrimaries().mapToInt(ServerLink::lateMs).max().orElse(0),
+                (int) silentLinks().count());
     }
 
     Optional<String> findProblem() {
@@ -55,20 +99,38 @@ final class ReadinessRules {
         if (servers(link -> link.absentMs() < failoverMs).isEmpty()) {
             return Optional.of("no replica server answers and has a meta leader");
         }
-        List<HostPort> poor = servers(link -> link.poorMs() > 0);
+        List<HostPort> poor = servers(ServerLink::isPoor);
         if (isMost(poor)) {
             return Optional.of(
                     "probes of most replica servers are lost or late, so check this machine's network: " + poor);
         }
-        List<HostPort> lost = servers(link -> link.absentMs() >= failoverMs || link.poorMs() >= EVICTION_MS).stream()
-                .filter(server -> primaryCounts.getOrDefault(server, 0) > 0)
-                .toList();
+        List<HostPort> lost =
+                servers(this::isLost).stream().filter(this::hasPrimaries).toList();
         if (!lost.isEmpty()) {
             return Optional.of("the primaries on " + lost + " cannot be reached reliably, or have no meta leader");
         }
         return hasReachedMost
                 ? Optional.empty()
                 : Optional.of("no large probe has reached " + servers(link -> !link.hasPassed()) + " yet");
+    }
+
+    private boolean isLost(ServerLink link) {
+        return Math.min(link.absentMs(), link.servingMs()) >= failoverMs
+                || Math.min(link.poorMs(), link.servingMs()) >= EVICTION_MS;
+    }
+
+    private boolean hasPrimaries(HostPort server) {
+        return primaryCounts.getOrDefault(server, 0) > 0;
+    }
+
+    private Stream<ServerLink> linksToPrimaries() {
+        return links.entrySet().stream()
+                .filter(each -> hasPrimaries(each.getKey()))
+                .map(Map.Entry::getValue);
+    }
+
+    private Stream<ServerLink> silentLinks() {
+        return linksToPrimaries().filter(link -> link.absentMs() >= REPORTED_SILENCE_MS);
     }
 
     private boolean isMost(List<HostPort> servers) {

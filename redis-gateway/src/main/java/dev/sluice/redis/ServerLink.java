@@ -1,5 +1,6 @@
 package dev.sluice.redis;
 
+import dev.sluice.wire.admin.GatewayFaults;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
@@ -16,32 +17,74 @@ final class ServerLink {
 
     private static final int PROMPT_PROBES_TO_RECOVER = 30;
 
+    /** Gateways sample a shared fault at different moments, so only a much later link is a gateway's own fault. */
+    private static final int WORSE_TIMES = 4;
+
     private final Deque<Long> lateTicks = new ArrayDeque<>();
     private long nowMs;
+    private long recoveredAtMs;
     private boolean isProbing;
+    private boolean isProbingSmall;
     private long waitedMs;
     private int promptProbes;
     private boolean hasPassed;
+    private boolean isPoor;
     private long poorMs;
+    private boolean isAwaited;
     private long absentMs;
+    private boolean isLeaderless;
+    private long servingMs;
 
-    void onTick() {
+    /** @param shared what the other gateways see too, which does not count against this link */
+    void onTick(GatewayFaults shared) {
         nowMs += TICK_MS;
-        absentMs += TICK_MS;
+        servingMs += TICK_MS;
+        absentMs += isAwaited ? TICK_MS : 0;
         waitedMs += isProbing ? TICK_MS : 0;
         if (isProbing && waitedMs >= PROMPT_MS) {
             lateTicks.add(nowMs);
         }
         lateTicks.removeIf(atMs -> nowMs - atMs > WINDOW_MS);
-        if (poorMs > 0 || lateTicks.size() * TICK_MS >= LATE_MS_MAX) {
-            poorMs += TICK_MS;
-        }
+        isPoor = isWorseThan(shared.getMedianLateMs()) && (isPoor || lateSinceRecoveryMs() >= LATE_MS_MAX);
+        poorMs = isPoor && isWorseThan(shared.getPrimaryLateMs()) ? poorMs + TICK_MS : 0;
+    }
+
+    private boolean isWorseThan(long sharedLateMs) {
+        return lateMs() > WORSE_TIMES * sharedLateMs;
+    }
+
+    private long lateSinceRecoveryMs() {
+        return lateTicks.stream().filter(atMs -> atMs > recoveredAtMs).count() * TICK_MS;
+    }
+
+    /** True if nothing suggests a fault, so that rare probes suffice. */
+    boolean isCalm() {
+        return isPrompt()
+                && !isAwaited
+                && !isLeaderless
+                && (lateTicks.isEmpty() || lateTicks.getLast() <= recoveredAtMs);
+    }
+
+    private boolean isPrompt() {
+        return !isProbing && promptProbes > 0;
+    }
+
+    /** Returns false if a small probe is under way already, or if the large ones show that the server is present. */
+    boolean beginSmallProbe() {
+        boolean isDue = !isProbingSmall && !isPrompt();
+        isProbingSmall |= isDue;
+        return isDue;
+    }
+
+    void endSmallProbe() {
+        isProbingSmall = false;
     }
 
     /** Returns false if a large probe is under way already. */
     boolean beginLargeProbe() {
         boolean wasIdle = !isProbing;
         isProbing = true;
+        isAwaited = true;
         return wasIdle;
     }
 
@@ -52,21 +95,51 @@ final class ServerLink {
         promptProbes = isAnswered && waitedMs < PROMPT_MS ? promptProbes + 1 : 0;
         waitedMs = 0;
         if (promptProbes == PROMPT_PROBES_TO_RECOVER) {
+            isPoor = false;
             poorMs = 0;
-            lateTicks.clear();
+            recoveredAtMs = nowMs;
         }
     }
 
     void resetAbsence() {
+        isAwaited = false;
         absentMs = 0;
     }
 
-    /** The time since the server last answered any probe, and said that it has a meta leader. */
+    /** For how long the server has been probed without answering that it has a meta leader. */
     long absentMs() {
         return absentMs;
     }
 
-    /** For how long large probes have been late too often; 0 for a good link. */
+    void setLeaderless(boolean isLeaderless) {
+        this.isLeaderless = isLeaderless;
+    }
+
+    /** Whether the last probe was answered, but named no meta leader. */
+    boolean isLeaderless() {
+        return isLeaderless;
+    }
+
+    void resetServing() {
+        servingMs = 0;
+    }
+
+    /** For how long the server has had primaries that other gateways can use. */
+    long servingMs() {
+        return servingMs;
+    }
+
+    /** For how much of the window large probes were overdue. */
+    int lateMs() {
+        return (int) (lateTicks.size() * TICK_MS);
+    }
+
+    /** Whether large probes are late too often, and much more than on the other gateways' median link. */
+    boolean isPoor() {
+        return isPoor;
+    }
+
+    /** For how long the link has been poor, and also much worse than the other gateways' worst link to a primary. */
     long poorMs() {
         return poorMs;
     }

@@ -70,6 +70,10 @@ final class ReadinessRulesTest {
         primaries.put(C, 0);
         assertThat(run(600, GOOD, bad)).containsOnly(true);
         primaries.put(C, 1);
+        assertThat(run(20, GOOD, bad))
+                .as("the delay starts over")
+                .startsWith(true)
+                .endsWith(false);
         assertThat(run(600, GOOD, bad)).containsOnly(false);
     }
 
@@ -77,6 +81,16 @@ final class ReadinessRulesTest {
     void oneUnreachablePrimaryIsNoticedWithinTenSeconds() {
         assertThat(run(9, GOOD, CUT)).endsWith(false);
         leader = "second";
+        assertThat(run(9, GOOD, CUT)).containsOnly(false);
+    }
+
+    @Test
+    void anElectionDoesNotExcuseAnUnreachablePrimary() {
+        run(9, GOOD, CUT);
+        leader = "second";
+        primaries.put(C, 0);
+        run(1, GOOD, CUT);
+        primaries.put(C, 2);
         assertThat(run(9, GOOD, CUT)).containsOnly(false);
     }
 

@@ -11,22 +11,27 @@ import dev.sluice.client.SluiceClient;
 import dev.sluice.dist.onebox.FreePorts;
 import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
+import dev.sluice.dist.onebox.OneboxProcesses;
 import dev.sluice.dist.onebox.Readiness;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs the production guide's HAProxy configuration, with faster checks, in front of real gateways. */
 @Tag("long")
@@ -40,13 +45,17 @@ final class HaproxyGuideTest {
     private volatile Set<String> failing = Set.of("1/ready", "2/ready");
 
     private final AtomicInteger unreadyAnswers = new AtomicInteger();
-    private @Nullable Process haproxy;
+    private final List<Process> haproxies = new ArrayList<>();
     private int port;
+
+    @BeforeEach
+    void requireHaproxy() throws Exception {
+        assumeTrue(
+                new ProcessBuilder("sh", "-c", "command -v haproxy").start().waitFor() == 0, "haproxy is not on PATH");
+    }
 
     @Test
     void movesConnectionsToReadyGatewaysAndFallsBackToHealthyOnes() throws Exception {
-        assumeTrue(
-                new ProcessBuilder("sh", "-c", "command -v haproxy").start().waitFor() == 0, "haproxy is not on PATH");
         OneboxLayout layout = OneboxLayout.onFreePorts(directory, 1, 3);
         try (Onebox onebox = Onebox.start(layout);
                 SluiceClient client = SluiceClient.connect(layout.metaServers(), ClientOptions.DEFAULTS)) {
@@ -69,18 +78,65 @@ final class HaproxyGuideTest {
             try (RespClient redis = connectTo(2)) {
                 failAndAwaitClose(redis, "1/ready", "2/ready");
             }
-            connectTo(0).close();
+            try (RespClient redis = connectTo(0)) {
+                runHaproxy("-sf", "" + haproxies.get(0).pid());
+                // The old process stops its checks, so the fault must begin after the reload.
+                await().until(() ->
+                        Files.readString(directory.resolve("haproxy0.log")).contains("Proxy redis stopped"));
+                failAndAwaitClose(redis, "0/ready", "2/ready");
+            }
+            connectTo(1).close();
             onebox.stopReplicaServer(0);
             onebox.stopReplicaServer(1);
             await().until(() -> gateways.get(0).status("/ready") == 503);
         }
     }
 
+    @ParameterizedTest(name = "{2} times stopped for {0} s and running for {1} s")
+    @CsvSource({"2, 9, 7", "30, 20, 1"})
+    @Tag("soak")
+    @Tag("extended")
+    @Timeout(300)
+    void aServerThatStopsAndReturnsDisconnectsNobody(int stopped, int running, int times) throws Exception {
+        OneboxLayout layout = OneboxLayout.onFreePorts(directory, 1, 3);
+        try (OneboxProcesses servers = OneboxProcesses.start(layout);
+                SluiceClient client = SluiceClient.connect(layout.metaServers(), ClientOptions.DEFAULTS)) {
+            Readiness.await(client, 3, 120_000);
+            // No other server can take over these primaries.
+            client.admin().createApp("single", 6, 1, Map.of(), true);
+            client.admin().awaitHealthy("single", 120_000);
+            startHaproxy(layout);
+            try (RespClient redis = connectTo(0)) {
+                for (int i = 0; i < times; i++) {
+                    signal("STOP", servers.replicaServerPid(2));
+                    try {
+                        assertStaysConnected(redis, stopped);
+                    } finally {
+                        signal("CONT", servers.replicaServerPid(2));
+                    }
+                    assertStaysConnected(redis, running);
+                }
+            }
+            assertThat(unreadyAnswers).hasValue(0);
+        }
+    }
+
+    private static void signal(String name, long pid) throws Exception {
+        assertThat(new ProcessBuilder("sh", "-c", "kill -" + name + " " + pid)
+                        .start()
+                        .waitFor())
+                .isZero();
+    }
+
+    private static void assertStaysConnected(RespClient redis, int seconds) {
+        await().during(Duration.ofSeconds(seconds))
+                .atMost(Duration.ofSeconds(seconds + 30L))
+                .untilAsserted(() -> assertThat(redis.ask("PING")).contains("PONG"));
+    }
+
     @AfterEach
     void stop() {
-        if (haproxy != null) {
-            haproxy.destroyForcibly();
-        }
+        haproxies.forEach(Process::destroyForcibly);
         checks.forEach(server -> server.stop(0));
         gateways.forEach(TestGateway::close);
     }
@@ -109,10 +165,11 @@ final class HaproxyGuideTest {
 
     private void startHaproxy(OneboxLayout layout) throws IOException {
         String guide = Files.readString(Path.of("..", "docs", "production.md"));
-        int from = guide.indexOf("defaults\n  mode tcp");
+        int from = guide.indexOf('\n', guide.lastIndexOf("```", guide.indexOf("defaults\n  mode tcp")));
         port = FreePorts.find(1).get(0).port();
         String config = guide.substring(from, guide.indexOf("```", from))
                 .replace(":6379", ":" + port)
+                .replace("hard-stop-after 10s", "hard-stop-after 500ms")
                 .replace("inter 1s", "inter 300ms");
         for (int i = 0; i < 3; i++) {
             TestGateway gateway = TestGateway.writing(layout.metaServers());
@@ -124,10 +181,18 @@ final class HaproxyGuideTest {
                     .replace(host + ":34380", "127.0.0.1:" + checkPort);
         }
         assertThat(config).doesNotContain("10.0.0.");
-        Path file = Files.writeString(directory.resolve("haproxy.cfg"), config);
-        haproxy = new ProcessBuilder("haproxy", "-db", "-n", "100", "-f", file.toString())
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start();
+        Files.writeString(directory.resolve("haproxy.cfg"), config);
+        runHaproxy();
+    }
+
+    private void runHaproxy(String... arguments) throws IOException {
+        List<String> command = new ArrayList<>(List.of("haproxy", "-db", "-n", "100", "-f", "haproxy.cfg"));
+        command.addAll(List.of(arguments));
+        haproxies.add(new ProcessBuilder(command)
+                .directory(directory.toFile())
+                .redirectError(
+                        directory.resolve("haproxy" + haproxies.size() + ".log").toFile())
+                .start());
     }
 
     private int relayChecks(int index, TestGateway gateway) throws IOException {

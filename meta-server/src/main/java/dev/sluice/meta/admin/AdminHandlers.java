@@ -4,6 +4,7 @@ import dev.sluice.common.ErrorCode;
 import dev.sluice.common.command.CommandHandler;
 import dev.sluice.common.command.RemoteCommands;
 import dev.sluice.common.config.Config;
+import dev.sluice.common.net.GatewayReports;
 import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.rpc.server.NoAuthentication;
@@ -108,8 +109,12 @@ public final class AdminHandlers {
 
     private void registerCluster(LeaderGate gate) {
         NodeQueries queries = new NodeQueries(nodes, identity, care);
+        GatewayReports gateways = new GatewayReports();
         gate.read(AdminRpcs.LIST_NODES, queries::list, NodeQueries::refuseList)
-                .read(AdminRpcs.CLUSTER_INFO, queries::clusterInfo, NodeQueries::refuseClusterInfo)
+                .read(
+                        AdminRpcs.CLUSTER_INFO,
+                        (state, request) -> gateways.exchange(request, queries.clusterInfo(state), leader.nowMs()),
+                        NodeQueries::refuseClusterInfo)
                 .write(AdminRpcs.CONTROL_META, ClusterCommands::control, ClusterCommands::refuse);
     }
 

@@ -7,7 +7,6 @@ import dev.sluice.common.rpc.Wire;
 import dev.sluice.meta.admin.LiveNodes.LiveNode;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Partition;
-import dev.sluice.wire.admin.ClusterInfoRequest;
 import dev.sluice.wire.admin.ClusterInfoResponse;
 import dev.sluice.wire.admin.ListNodesRequest;
 import dev.sluice.wire.admin.ListNodesResponse;
@@ -59,7 +58,7 @@ final class NodeQueries {
         return new ListNodesResponse().setErr(Wire.error(error)).setInfos(List.of());
     }
 
-    ClusterInfoResponse clusterInfo(MetaState state, ClusterInfoRequest request) {
+    ClusterInfoResponse clusterInfo(MetaState state) {
         Spread spread = spread(state);
         Map<String, String> info = new LinkedHashMap<>();
         info.put(

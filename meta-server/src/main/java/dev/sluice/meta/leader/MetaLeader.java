@@ -107,7 +107,7 @@ public final class MetaLeader {
         return CompletableFuture.supplyAsync(() -> question.apply(state), loop::execute);
     }
 
-    long nowMs() {
+    public long nowMs() {
         return loop.nowMs();
     }
 

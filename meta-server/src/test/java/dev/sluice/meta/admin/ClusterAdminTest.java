@@ -148,6 +148,14 @@ class ClusterAdminTest {
     }
 
     @Test
+    void gatewaysLearnHowManyTheyAre() {
+        for (long id : new long[] {1, 2, 2}) {
+            ClusterInfoResponse reply = meta.call(AdminRpcs.CLUSTER_INFO, new ClusterInfoRequest().setGatewayId(id));
+            assertThat(reply.getGatewayCount()).isEqualTo(id);
+        }
+    }
+
+    @Test
     void theClusterIsDescribedInTheOrderThatToolsExpect() {
         meta.configure(meta.create("orders"), 0);
         ClusterInfoResponse reply = meta.call(AdminRpcs.CLUSTER_INFO, new ClusterInfoRequest());
