@@ -45,7 +45,10 @@ final class ServerLink {
             lateTicks.add(nowMs);
         }
         lateTicks.removeIf(atMs -> nowMs - atMs > WINDOW_MS);
-        isPoor = isWorseThan(shared.getMedianLateMs()) && (isPoor || lateSinceRecoveryMs() >= LATE_MS_MAX);
+        int medianMs = shared.getMedianLateMs();
+        // While the other gateways' links are still good, their few delays must not hide a fault of this machine.
+        boolean isOwn = isWorseThan(medianMs) || (medianMs < LATE_MS_MAX && lateMs() - medianMs >= LATE_MS_MAX);
+        isPoor = isOwn && (isPoor || lateSinceRecoveryMs() >= LATE_MS_MAX);
         poorMs = isPoor && isWorseThan(shared.getPrimaryLateMs()) ? poorMs + TICK_MS : 0;
     }
 

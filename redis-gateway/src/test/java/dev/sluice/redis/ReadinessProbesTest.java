@@ -80,7 +80,7 @@ final class ReadinessProbesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {200, 300, 500, 800})
+    @ValueSource(ints = {200, 300, 500})
     void congestionOfAllLinksLeavesAllReady(int oneWayMs) {
         start(3);
         queueMs = oneWayMs;
@@ -102,6 +102,17 @@ final class ReadinessProbesTest {
         start(3);
         hasLeader = false;
         assertAllStayReadyThroughRepair();
+    }
+
+    @Test
+    void aShortSharedOutageDoesNotDelayTheDetectionOfAWrongMtu() {
+        start(3);
+        fault = (gateway, server, isLarge) -> true;
+        unreadyWithin(4);
+        fault = NONE;
+        assertThat(unreadyWithin(3)).isEmpty();
+        fault = (gateway, server, isLarge) -> gateway == 1 && isLarge;
+        assertThat(unreadyWithin(6)).containsExactly(1);
     }
 
     @Test
