@@ -423,18 +423,10 @@ struct ListNodesResponse {
     2: list<NodeInfo> infos = [];
 }
 
-// Sluice's own. What a Redis gateway's probes of the replica servers have found.
-/** Internal: not part of the Java API, and may change in any release. */
-struct GatewayFaults {
-    1: i32 medianLateMs;   // for how much of the last 30 s probes were overdue, on the median link
-    2: i32 primaryLateMs;  // the same on the worst link to a server with primaries
-    3: i32 silentServers;  // how many servers with primaries do not answer, or have no meta leader
-}
-
 struct ClusterInfoRequest {
     // Sluice extensions, sent by gateways whose readiness is being checked.
     1001: optional i64 gatewayId;         // random
-    1002: optional GatewayFaults faults;  // absent until the gateway has probed for long enough
+    1002: optional list<i32> faults;  // see GatewayFaults.java; absent until the gateway has probed for long enough
 }
 
 struct ClusterInfoResponse {
@@ -448,7 +440,7 @@ struct ClusterInfoResponse {
     1004: optional map<string, i32> primaryCounts;  // by host:port, of the live servers; 0 for silent ones with primaries
     1005: optional i64 nodeGraceMs;                 // how long the leader waits before it replaces a silent primary
     1006: optional i32 gatewayCount;                // how many gateways have recently sent their id
-    1007: optional GatewayFaults sharedFaults;      // the lower quartile of their reports; absent with fewer than two
+    1007: optional list<i32> sharedFaults;      // the lower quartile of their reports; absent with fewer than two
 }
 
 // Sluice's own. Asks a replica server for the meta leader that it is registered with.

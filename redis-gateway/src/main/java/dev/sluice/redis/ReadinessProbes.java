@@ -1,6 +1,7 @@
 package dev.sluice.redis;
 
 import dev.sluice.common.HostPort;
+import dev.sluice.common.net.GatewayFaults;
 import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.RpcClient;
@@ -76,7 +77,8 @@ final class ReadinessProbes implements AutoCloseable {
     private void askLeader() {
         ClusterInfoRequest request = new ClusterInfoRequest();
         if (checkedMs > 0) {
-            request.setGatewayId(id).setFaults(checkedMs >= FIRST_REPORT_MS ? rules.faults() : null);
+            request.setGatewayId(id)
+                    .setFaults(checkedMs >= FIRST_REPORT_MS ? rules.faults().toWire() : null);
         }
         // Counted from the request, because reports are most urgent when the links are slow.
         long nextMs = loop.nowMs() + LEADER_GAP_MS;
@@ -104,9 +106,7 @@ final class ReadinessProbes implements AutoCloseable {
             List.of(small, large).forEach(rpc -> rpc.expectCluster(info.getClusterId(), info.isAllCheckClusterId()));
         }
         gatewayCount = info.getGatewayCount();
-        if (info.isSetSharedFaults()) {
-            rules.onSharedFaults(info.getSharedFaults());
-        }
+        GatewayFaults.fromWire(info.getSharedFaults()).ifPresent(rules::onSharedFaults);
         rules.onLeaderAnswer(
                 info.getValues().get(info.getKeys().indexOf("primary_meta_server")), counts, info.getNodeGraceMs());
     }

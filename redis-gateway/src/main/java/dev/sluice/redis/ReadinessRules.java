@@ -1,7 +1,7 @@
 package dev.sluice.redis;
 
 import dev.sluice.common.HostPort;
-import dev.sluice.wire.admin.GatewayFaults;
+import dev.sluice.common.net.GatewayFaults;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +24,7 @@ final class ReadinessRules {
     /** A silent server is reported early, so that the other gateways know of it before they would become unready. */
     private static final long REPORTED_SILENCE_MS = 2_000;
 
-    private GatewayFaults shared = new GatewayFaults();
+    private GatewayFaults shared = GatewayFaults.NONE;
     private long sharedAgeMs;
     private long leaderAgeMs;
     private final Map<HostPort, ServerLink> links = new TreeMap<>();
@@ -62,7 +62,7 @@ final class ReadinessRules {
         leaderAgeMs += ServerLink.TICK_MS;
         sharedAgeMs += ServerLink.TICK_MS;
         if (sharedAgeMs >= FAILOVER_MS_MIN) {
-            shared = new GatewayFaults();
+            shared = GatewayFaults.NONE;
         }
         links.forEach((server, link) -> {
             link.onTick(shared);
@@ -76,7 +76,7 @@ final class ReadinessRules {
             leaderSilentMs = 0;
             links.values().forEach(ServerLink::resetAbsence);
         }
-        if (silentLinks().count() <= shared.getSilentServers()) {
+        if (silentLinks().count() <= shared.silentServers()) {
             silentLinks().forEach(ServerLink::resetServing);
         }
         hasReachedMost = hasReachedMost || isMost(servers(ServerLink::hasPassed));

@@ -1,6 +1,6 @@
 package dev.sluice.redis;
 
-import dev.sluice.wire.admin.GatewayFaults;
+import dev.sluice.common.net.GatewayFaults;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
@@ -45,15 +45,16 @@ final class ServerLink {
             lateTicks.add(nowMs);
         }
         lateTicks.removeIf(atMs -> nowMs - atMs > WINDOW_MS);
-        int medianMs = shared.getMedianLateMs();
+        int medianMs = shared.medianLateMs();
         // While the other gateways' links are still good, their few delays must not hide a fault of this machine.
         boolean isOwn = isWorseThan(medianMs) || (medianMs < LATE_MS_MAX && lateMs() - medianMs >= LATE_MS_MAX);
         isPoor = isOwn && (isPoor || lateSinceRecoveryMs() >= LATE_MS_MAX);
-        poorMs = isPoor && isWorseThan(shared.getPrimaryLateMs()) ? poorMs + TICK_MS : 0;
+        poorMs = isPoor && isWorseThan(shared.primaryLateMs()) ? poorMs + TICK_MS : 0;
     }
 
     private boolean isWorseThan(long sharedLateMs) {
-        return lateMs() > WORSE_TIMES * sharedLateMs;
+        // The window limits how late a link can be.
+        return lateMs() > Math.min(WORSE_TIMES * sharedLateMs, sharedLateMs + WINDOW_MS / 2);
     }
 
     private long lateSinceRecoveryMs() {

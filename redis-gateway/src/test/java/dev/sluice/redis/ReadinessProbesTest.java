@@ -116,6 +116,18 @@ final class ReadinessProbesTest {
     }
 
     @Test
+    void aLastingSharedFaultDoesNotHideAWrongMtu() {
+        start(3);
+        fault = (gateway, server, isLarge) -> time.nowMs() % 10_000 < 4_000;
+        assertThat(unreadyWithin(60)).isEmpty();
+
+        Fault shared = fault;
+        fault = (gateway, server, isLarge) -> (gateway == 1 && isLarge) || shared.blocks(gateway, server, isLarge);
+
+        assertThat(unreadyWithin(30)).containsExactly(1);
+    }
+
+    @Test
     void aGatewayThatIsCutOffDuringASharedFaultIsUnready() {
         start(3);
         queueMs = 500;

@@ -2,7 +2,6 @@ package dev.sluice.common.net;
 
 import dev.sluice.wire.admin.ClusterInfoRequest;
 import dev.sluice.wire.admin.ClusterInfoResponse;
-import dev.sluice.wire.admin.GatewayFaults;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,14 +29,19 @@ public final class GatewayReports {
             ClusterInfoRequest request, ClusterInfoResponse reply, long nowMs) {
         if (request.isSetGatewayId()
                 && (reports.size() < GATEWAYS_MAX || reports.containsKey(request.getGatewayId()))) {
-            reports.put(request.getGatewayId(), new Report(nowMs, request.getFaults()));
+            reports.put(
+                    request.getGatewayId(),
+                    new Report(
+                            nowMs, GatewayFaults.fromWire(request.getFaults()).orElse(null)));
         }
         if (nowMs >= nextSummaryMs) {
             nextSummaryMs = nowMs + SUMMARY_GAP_MS;
             reports.values().removeIf(report -> nowMs - report.atMs() > KEPT_MS);
             shared = summarize();
         }
-        return reports.isEmpty() ? reply : reply.setGatewayCount(reports.size()).setSharedFaults(shared);
+        return reports.isEmpty()
+                ? reply
+                : reply.setGatewayCount(reports.size()).setSharedFaults(shared == null ? null : shared.toWire());
     }
 
     private @Nullable GatewayFaults summarize() {
@@ -48,9 +52,9 @@ public final class GatewayReports {
         return all.size() < 2
                 ? null
                 : new GatewayFaults(
-                        lowerQuartile(all, GatewayFaults::getMedianLateMs),
-                        lowerQuartile(all, GatewayFaults::getPrimaryLateMs),
-                        lowerQuartile(all, GatewayFaults::getSilentServers));
+                        lowerQuartile(all, GatewayFaults::medianLateMs),
+                        lowerQuartile(all, GatewayFaults::primaryLateMs),
+                        lowerQuartile(all, GatewayFaults::silentServers));
     }
 
     /** The minimum for up to four gateways. Among many, a few lucky ones could not serve all clients. */

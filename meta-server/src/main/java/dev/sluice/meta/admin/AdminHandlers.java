@@ -8,10 +8,13 @@ import dev.sluice.common.net.GatewayReports;
 import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.rpc.server.NoAuthentication;
+import dev.sluice.common.security.Permissions;
+import dev.sluice.common.security.Right;
 import dev.sluice.meta.leader.LeaderGate;
 import dev.sluice.meta.leader.MetaLeader;
 import dev.sluice.meta.load.PartitionSizes;
 import dev.sluice.meta.recovery.ClusterRecovery;
+import dev.sluice.meta.state.MetaState;
 import dev.sluice.wire.admin.QueryConfigResponse;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -107,13 +110,23 @@ public final class AdminHandlers {
                 .writeWithinLimits(AdminRpcs.SET_MAX_REPLICA_COUNT, replicaCounts::set, ReplicaCounts::refuseSet);
     }
 
+    /** Anyone may ask for the cluster's description, but a report changes the readiness of other gateways. */
+    static boolean mayBeGateway(Permissions client, MetaState state) {
+        return !client.rules().on()
+                || state.apps().stream()
+                        .anyMatch(app -> app.isAvailable()
+                                && (client.has(Right.READ, app.envs()) || client.has(Right.WRITE, app.envs())));
+    }
+
     private void registerCluster(LeaderGate gate) {
         NodeQueries queries = new NodeQueries(nodes, identity, care);
         GatewayReports gateways = new GatewayReports();
         gate.read(AdminRpcs.LIST_NODES, queries::list, NodeQueries::refuseList)
-                .read(
+                .readFor(
                         AdminRpcs.CLUSTER_INFO,
-                        (state, request) -> gateways.exchange(request, queries.clusterInfo(state), leader.nowMs()),
+                        caller -> (state, request) -> mayBeGateway(caller.permissions(), state)
+                                ? gateways.exchange(request, queries.clusterInfo(state), leader.nowMs())
+                                : queries.clusterInfo(state),
                         NodeQueries::refuseClusterInfo)
                 .write(AdminRpcs.CONTROL_META, ClusterCommands::control, ClusterCommands::refuse);
     }

@@ -8,6 +8,9 @@ import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.rpc.UnsupportedRpcs;
 import dev.sluice.common.rpc.Wire;
+import dev.sluice.common.security.AccessDenialLog;
+import dev.sluice.common.security.AccessRules;
+import dev.sluice.common.security.Permissions;
 import dev.sluice.meta.leader.Decision;
 import dev.sluice.meta.leader.LeaderGate;
 import dev.sluice.meta.state.AppRecord.AppRenamed;
@@ -33,6 +36,7 @@ import dev.sluice.wire.admin.UpdateAppEnvRequest;
 import dev.sluice.wire.admin.UpdateAppEnvResponse;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -152,6 +156,29 @@ class ClusterAdminTest {
         for (long id : new long[] {1, 2, 2}) {
             ClusterInfoResponse reply = meta.call(AdminRpcs.CLUSTER_INFO, new ClusterInfoRequest().setGatewayId(id));
             assertThat(reply.getGatewayCount()).isEqualTo(id);
+        }
+    }
+
+    @Test
+    void onlyClientsOfAnAppCountAsGateways() {
+        meta.create("orders");
+        AccessRules closed = new AccessRules(true, Set.of(), Set.of("admin"), Set.of(), Set.of(), false, true, 1);
+
+        assertThat(List.of("", "guest", "admin"))
+                .filteredOn(user -> AdminHandlers.mayBeGateway(
+                        new Permissions(closed, new AccessDenialLog(), user, ""), meta.leader.state()))
+                .containsExactly("admin");
+    }
+
+    @Test
+    void malformedReportsOfGatewaysAreIgnored() {
+        for (List<Integer> faults : List.of(List.of(1), List.of(-1, 0, 0), List.of(1, 2, 3))) {
+            meta.time.advance(200);
+            ClusterInfoRequest request =
+                    new ClusterInfoRequest().setGatewayId(faults.hashCode()).setFaults(faults);
+
+            assertThat(meta.call(AdminRpcs.CLUSTER_INFO, request).getSharedFaults())
+                    .isNull();
         }
     }
 
