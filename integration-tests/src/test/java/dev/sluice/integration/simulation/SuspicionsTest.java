@@ -101,6 +101,23 @@ final class SuspicionsTest {
         three.within(25_000, "transfer", () -> !leader.findTerm().equals(term));
     }
 
+    @Test
+    void aMetaLeaderWithABlockedPortResignsAlthoughTheOtherLinkLosesPackets() {
+        ThreeMachines three = new ThreeMachines(1);
+        SimulatedMeta blocked = three.scenario.leader();
+        MetaLeader leader = Objects.requireNonNull(blocked.leader());
+        OptionalLong term = leader.findTerm();
+        HostPort first = three.metaOf(three.machine(1)).address();
+        HostPort second = three.metaOf(three.machine(2)).address();
+        three.cluster.network().degrade(first, second, ThreeMachines.loss(0.2));
+        three.scenario.run(20_000);
+
+        three.cluster.network().firewall(first, blocked.address());
+        three.cluster.network().firewall(second, blocked.address());
+
+        three.within(12_000, "transfer", () -> !leader.findTerm().equals(term));
+    }
+
     private static void requireWritesFor(ThreeMachines three, int seconds) {
         for (long endMs = three.cluster.world().nowMs() + 1_000L * seconds;
                 three.cluster.world().nowMs() < endMs; ) {

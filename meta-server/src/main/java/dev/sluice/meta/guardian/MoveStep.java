@@ -3,6 +3,7 @@ package dev.sluice.meta.guardian;
 import dev.sluice.common.HostPort;
 import dev.sluice.meta.state.Configuration;
 import dev.sluice.meta.state.Partition;
+import java.util.Collections;
 
 /** The next step of a move, for a partition whose primary is live. */
 record MoveStep(Kind kind, String why) {
@@ -43,7 +44,9 @@ record MoveStep(Kind kind, String why) {
         HostPort primary = move.primary();
         if (primary != null && !now.isPrimary(primary)) {
             Configuration next = now.ledBy(primary);
-            if (!gate.allowsAfterHandover(next) || view.health(primary).isBarred(partition.gpid())) {
+            if (!gate.allowsAfterHandover(next)
+                    || view.health(primary).isBarred(partition.gpid())
+                    || !Collections.disjoint(view.health(primary).links().cut(), next.secondaries())) {
                 return failed(primary + " cannot become primary");
             }
             return of(gate.allows(next) ? Kind.SWITCH : Kind.HAND_OVER);

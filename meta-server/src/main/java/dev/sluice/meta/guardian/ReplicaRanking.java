@@ -43,7 +43,9 @@ public final class ReplicaRanking {
 
     /** Orders the candidates for primary that have every committed write. The healthiest compares greatest. */
     static Comparator<HostPort> byHealth(Gpid gpid, ClusterView view) {
-        return Comparator.comparing((HostPort node) -> !view.health(node).isHung(gpid))
+        return Comparator.comparing((HostPort node) -> !view.health(node).hasHungDisk(gpid))
+                .thenComparing(node -> !view.health(node).isHung(gpid))
+                .thenComparing(node -> !view.health(node).isEvicted(gpid))
                 .thenComparing(node -> !view.health(node).isBarred(gpid));
     }
 

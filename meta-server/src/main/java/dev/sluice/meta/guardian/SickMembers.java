@@ -22,6 +22,7 @@ final class SickMembers {
     private final List<HostPort> members;
     private final int replicaCount;
     private final int stayingMin;
+    private final int writingMin;
     private final List<HostPort> sick;
 
     SickMembers(Partition partition, ClusterView view, int replicaCount, int minReplicaCount) {
@@ -31,6 +32,7 @@ final class SickMembers {
         this.members = partition.configuration().members();
         this.replicaCount = replicaCount;
         this.stayingMin = Math.min(replicaCount, Math.max(STAYING_MIN, minReplicaCount));
+        this.writingMin = Math.min(replicaCount, minReplicaCount);
         this.sick = members.stream()
                 .filter(node -> view.health(node).isEvicted(gpid)
                         || (isHung(node)
@@ -67,6 +69,9 @@ final class SickMembers {
 
     /** True if the sick member can hand its role over to {@code other}. */
     boolean canReplace(HostPort other, HostPort node) {
+        if (view.health(node).hasHungDisk(gpid)) {
+            return isFaster(other, node);
+        }
         return !contains(other)
                 && (isHung(node) ? isFaster(other, node) : !view.health(other).isBarred(gpid));
     }
@@ -112,13 +117,25 @@ final class SickMembers {
     /** True if the server may become a learner. A sick server is better than too few members, and a recovering one than a sick member. */
     boolean admits(HostPort node) {
         NodeHealth health = view.health(node);
-        int counted = isHung(node) || health.isEvicted(gpid) ? members.size() : members.size() - count();
-        return !health.isBarred(gpid) || (counted < stayingMin && !blocks(node, members.get(0)));
+        int counted = health.isEvicted(gpid) ? members.size() : members.size() - count();
+        return !health.isBarred(gpid)
+                || ((isHung(node) ? isLastResort() : counted < stayingMin) && !blocks(node, members.get(0)));
+    }
+
+    /** True if writes are refused, and a server with bad links would take no healthy learner's place. */
+    private boolean isLastResort() {
+        return members.size() < writingMin
+                && view.liveNodes().stream()
+                                .filter(node -> !members.contains(node) && !isHung(node))
+                                .count()
+                        < replicaCount - members.size();
     }
 
     private boolean isFaster(HostPort candidate, HostPort than) {
         return ALIKE_TIMES * view.health(candidate).waitMs(gpid)
                         <= view.health(than).waitMs(gpid)
-                && !isHung(candidate);
+                && !(view.health(than).hasHungDisk(gpid)
+                        ? view.health(candidate).hasHungDisk(gpid)
+                        : isHung(candidate));
     }
 }

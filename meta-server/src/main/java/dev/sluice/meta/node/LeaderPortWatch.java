@@ -104,9 +104,12 @@ public final class LeaderPortWatch {
         boolean isSeenByLeader = !request.isSetFailed() || request.isFailed();
         // Separate pauses must not add up to one long outage.
         boolean isOneOutage = isBroken(leader) && (!hasBlamed || silentSinceAsked.contains(leader));
+        boolean isPortBlocked = isOneOutage && !isSeenByLeader;
         int percent = worstPercent(leader);
         hasBlamed = (isSeenByLeader || isOneOutage)
-                && reached.keySet().stream().anyMatch(other -> percent >= LinkQuality.limit(worstPercent(other)));
+                && reached.keySet().stream()
+                        .anyMatch(other -> percent >= LinkQuality.limit(worstPercent(other))
+                                || (isPortBlocked && worstPercent(other) < LinkQuality.BROKEN_PERCENT));
         silentSinceAsked.add(leader);
         return new Probe().setFailed(hasBlamed);
     }

@@ -242,6 +242,14 @@ final class MembershipRulesTest {
             123 123            | left, stale failed, ok    | none | same
             123 123 replicas=2 | ok, stale failed, ok      | none | same
             1234 1234          | ok, stale failed, ok, ok | add=4 remove=3 minimum=3 | same
+            # A bad link is better than a hung disk.
+            12 | hung stall=9 handedOver=7, unreachable | asked=7 | 2
+            123 | dead, hung log=9, unreachable | none | 32
+            # A move chooses no primary that cannot reach a member.
+            123 | ok, cut=3, cut=2 | primary=2 | move failed
+            # A server with bad links learns only as the last resort.
+            1 | ok, unreachable | minimum=1 | same
+            1 replicas=2 | ok, unreachable log=9, ok | none | 3 learns
             # A bar keeps out no server that is needed.
             1   | ok, unreachable                 | none | 2 learns
             12  | ok, unreachable, recovering     | none | 3 learns
