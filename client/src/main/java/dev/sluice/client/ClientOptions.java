@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param timeoutMs the timeout of a whole operation, including retries
  * @param attemptTimeoutMs the timeout of one attempt, after which the partition configuration is refreshed. A row operation
- *     doubles it each time that the same server has not answered in time
+ *     doubles it each time that the same server has not answered in time. It does not limit a write of 16 KiB or more, or one that
+ *     a busy server has refused
  * @param silenceMs the interval at which the configuration is refreshed while an attempt has no reply. If the primary has moved, an
  *     idempotent request is resent to the new primary immediately
  * @param adminTimeoutMs the timeout of a request to the meta leader, including retries. It restarts while the leader reports that it

@@ -3,6 +3,7 @@ package dev.sluice.client;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.DataRpcs;
+import dev.sluice.common.rpc.EntityOperations;
 import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.Rpc;
 import dev.sluice.common.rpc.RpcClient;
@@ -10,7 +11,10 @@ import dev.sluice.common.rpc.RpcException;
 import dev.sluice.common.rpc.WriteStamp;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.wire.WireLong;
+import dev.sluice.wire.data.MultiPutRequest;
 import dev.sluice.wire.data.ScanResponse;
+import dev.sluice.wire.data.UpdateRequest;
+import dev.sluice.wire.data.WriteEntitiesRequest;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -96,6 +100,9 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
         }
     }
 
+    /** A larger write has no attempt timeout: sending it again would mainly lengthen the queue in which it waits. */
+    private static final int LARGE_WRITE_BYTES = 16 << 10;
+
     private final Context context;
     private final Rpc<Q, R> code;
     private final Q request;
@@ -111,6 +118,9 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
 
     /** The server of each attempt that was sent and timed out. */
     private volatile List<HostPort> timedOut = List.of();
+
+    /** The server that has refused this write as too busy. It queues a write for longer if the attempt has more time. */
+    private volatile @Nullable HostPort busy;
 
     private boolean refreshNext;
     private boolean isWrite;
@@ -251,7 +261,10 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
             fail(ErrorCode.ERR_TIMEOUT, "the deadline passed before the request could be sent to " + server);
             return;
         }
-        int timeout = (int) Math.min(left, attemptTimeoutMs(server));
+        int timeout = (int)
+                (server.equals(busy) || valueBytes() >= LARGE_WRITE_BYTES
+                        ? left
+                        : Math.min(left, attemptTimeoutMs(server)));
         RequestHeader header = RequestHeader.toPartition(place.gpid(), timeout, target.hash())
                 .atEpoch(epoch == null ? 0 : epoch.epoch());
         if (survivor != null) {
@@ -288,6 +301,10 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
                         && !known.isUnsent()) {
                     timedOut =
                             Stream.concat(timedOut.stream(), Stream.of(server)).toList();
+                } else if (isWrite
+                        && failure instanceof RpcException known
+                        && known.error() == ErrorCode.ERR_CAPACITY_EXCEEDED) {
+                    busy = server;
                 }
                 onFailure(place.gpid() + " on " + server, failure);
             }
@@ -298,6 +315,18 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
     private long attemptTimeoutMs(HostPort server) {
         return (long) context.options().attemptTimeoutMs()
                 << Math.min(Collections.frequency(timedOut, server), Integer.SIZE);
+    }
+
+    private long valueBytes() {
+        if (request instanceof MultiPutRequest rows) {
+            return rows.getKvs().stream()
+                    .mapToLong(row -> row.getValue().bytes().length)
+                    .sum();
+        }
+        if (request instanceof WriteEntitiesRequest entities) {
+            return EntityOperations.bytesOf(entities.getOperations());
+        }
+        return request instanceof UpdateRequest row ? row.getValue().bytes().length : 0;
     }
 
     private CompletableFuture<?> sendBackup(Routing.Place place, HostPort server) {

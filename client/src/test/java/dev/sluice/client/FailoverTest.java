@@ -147,6 +147,34 @@ class FailoverTest {
     }
 
     @Test
+    void aWriteThatABusyServerHasRefusedIsSentOnlyOnceMore() {
+        cluster.refuse(old, ErrorCode.ERR_CAPACITY_EXCEEDED);
+        cluster.rpc.sent.clear();
+        CompletableFuture<?> put = orders.put(KEY, KEY, KEY);
+        time.advance(5);
+        cluster.delaysMs.put(old, 12_000);
+
+        time.advance(ClientOptions.DEFAULTS.timeoutMs());
+
+        assertThat(put).isCompleted();
+        assertThat(cluster.rpc.sentTo(old, DataRpcs.PUT)).isEqualTo(2);
+    }
+
+    @Test
+    void aLargeWriteIsRepeatedOnlyForANewPrimary() {
+        cluster.rpc.silence(old);
+        cluster.rpc.sent.clear();
+
+        CompletableFuture<?> put = orders.put(KEY, KEY, new byte[20_000]);
+        time.advance(10_000);
+        cluster.move(partition, successor);
+        time.advance(1_000);
+
+        assertThat(put).isCompleted();
+        assertThat(cluster.rpc.sentTo(old, DataRpcs.PUT)).isOne();
+    }
+
+    @Test
     void onlyTimeoutsOfTheSameServerLengthenAnAttempt() {
         cluster.rpc.silence(old);
         cluster.refuse(successor, ErrorCode.ERR_NETWORK_FAILURE, ErrorCode.ERR_TIMEOUT);

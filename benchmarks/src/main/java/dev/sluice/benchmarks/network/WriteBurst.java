@@ -17,7 +17,7 @@ final class WriteBurst {
 
     private static final int VALUES_EACH = 20;
     private static final int VALUE_BYTES = 200_000;
-    private static final int TIMEOUT_MS = 180_000;
+    private static final int TIMEOUT_MS = 120_000;
 
     private WriteBurst() {}
 
