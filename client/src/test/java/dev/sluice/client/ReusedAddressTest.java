@@ -10,6 +10,7 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.common.rpc.DataRpcs;
+import dev.sluice.common.rpc.RpcException;
 import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.rpc.RpcHandlers.Access;
 import dev.sluice.common.rpc.RpcLimits;
@@ -65,7 +66,10 @@ class ReusedAddressTest {
             int port = server("old").address().port();
             primary = "new";
             server("old").close();
-            replica("foreign", port, isOfThisRelease ? () -> "theirs" : null);
+            // NIO releases the port only at the next select.
+            await().pollInSameThread()
+                    .ignoreException(RpcException.class)
+                    .untilAsserted(() -> replica("foreign", port, isOfThisRelease ? () -> "theirs" : null));
             // The client must have noticed that its connection is closed.
             await().untilAsserted(() -> assertThatThrownBy(
                             () -> client.admin().replicaInfo(server("foreign").address()))

@@ -77,7 +77,7 @@ final class BrokenClusterTest {
      */
     @Test
     void checkingTheLeaseBeforeInsteadOfAfterTheReadIsCaught() {
-        assertCaught(11, new BugInjection() {
+        assertCaught(110, new BugInjection() {
             @Override
             public RpcHandlers handlersOf(SimulatedNode node, RpcHandlers handlers) {
                 LeaseSeen seen = new LeaseSeen(node);
@@ -311,7 +311,7 @@ final class BrokenClusterTest {
             caught = new Simulation(seed, sabotage).findUnexplained(FAULTY_MS);
             seed++;
         }
-        System.out.println("caught with seed " + (seed - 1));
+        System.out.println("caught with seed " + (seed - 1) + ", searched from " + firstSeed);
         assertThat(caught).as("within %d seeds", SEEDS_MAX).isPresent();
         assertThat(new Simulation(seed - 1, BugInjection.NONE).findUnexplained(FAULTY_MS))
                 .as("the same seed with nothing broken")
