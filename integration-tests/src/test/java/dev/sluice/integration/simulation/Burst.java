@@ -12,13 +12,16 @@ import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.RpcClient;
 import dev.sluice.meta.state.Partition;
 import dev.sluice.wire.Blob;
+import dev.sluice.wire.data.CasCheckType;
+import dev.sluice.wire.data.CheckAndSetRequest;
 import dev.sluice.wire.data.UpdateRequest;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 
-/** A client that sends many values at once, and repeats each write until it is acknowledged. */
+/** A client that sends many values at once, and repeats each write until it is acknowledged, after pauses like the Java client's. */
 final class Burst {
     private static final HostPort SELF = new HostPort("10.0.9.9", 1);
 
@@ -29,6 +32,7 @@ final class Burst {
     private int lastName;
     private int acknowledged;
     private int failures;
+    private boolean isAtomic;
 
     Burst(ThreeMachines three, int timeoutMs) {
         this.three = three;
@@ -50,6 +54,11 @@ final class Burst {
         }
     }
 
+    /** Like the writes of a gateway, atomic writes are replicated one batch at a time. */
+    void setAtomic(boolean atomic) {
+        isAtomic = atomic;
+    }
+
     boolean isAcknowledged() {
         return acknowledged == keys.size();
     }
@@ -68,19 +77,28 @@ final class Burst {
         HostPort primary = Objects.requireNonNull(
                 three.cluster.state().requirePartition(gpidOf(key)).primary());
         RequestHeader header = RequestHeader.toPartition(gpidOf(key), timeoutMs, PartitionHash.ofStoredKey(key));
-        var unused = rpc.call(
+        CompletableFuture<?> answer = isAtomic
+                ? rpc.call(
+                        primary,
+                        DataRpcs.CHECK_AND_SET,
+                        header,
+                        new CheckAndSetRequest()
+                                .setHashKey(Blob.of(StoredKey.hashKey(key)))
+                                .setCheckType(CasCheckType.CT_NO_CHECK)
+                                .setSetValue(value))
+                : rpc.call(
                         primary,
                         DataRpcs.PUT,
                         header,
-                        new UpdateRequest().setKey(Blob.of(key)).setValue(value))
-                .whenComplete((reply, failure) -> {
-                    if (reply != null) {
-                        acknowledged++;
-                    } else {
-                        failures++;
-                        three.cluster.world().time().schedule(three.chance.between(500, 1_000), () -> put(key, value));
-                    }
-                });
+                        new UpdateRequest().setKey(Blob.of(key)).setValue(value));
+        var unused = answer.whenComplete((reply, failure) -> {
+            if (reply != null) {
+                acknowledged++;
+            } else {
+                failures++;
+                three.cluster.world().time().schedule(three.chance.between(10, 500), () -> put(key, value));
+            }
+        });
     }
 
     private Gpid gpidOf(byte[] key) {

@@ -77,8 +77,8 @@ final class OverloadTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"2, true", "8, false"})
-    void aSecondaryLeavesOnlyIfItsLinkIsMuchSlowerThanTheOthers(int megabits, boolean leaves) {
+    @CsvSource({"2, false, true", "2, true, true", "8, false, false", "8, true, false"})
+    void aSecondaryLeavesOnlyIfItsLinkIsMuchSlowerThanTheOthers(int megabits, boolean isAtomic, boolean leaves) {
         ThreeMachines three = new ThreeMachines(SEED);
         limitAll(three, 20);
         Partition partition = partitions(three).get(0);
@@ -91,6 +91,7 @@ final class OverloadTest {
                         new Bottleneck(three.cluster.world().time(), megabits, QUEUE_MS));
         Burst burst = new Burst(three, PATIENT_MS);
 
+        burst.setAtomic(isAtomic);
         burst.send(List.of(partition), 40, 200_000);
 
         three.within(11_000, "end of the burst", burst::isAcknowledged);

@@ -147,6 +147,9 @@ final class Learner implements Role {
             // The prepare overtook the learn response that announces it.
             return Step.stay(this, new Effect.Answer(token, following.answer(prepare.messageId(), Outcome.GAP, known)));
         }
+        if (prepare.mutations().isEmpty() && prepare.lastCommitted() > following.matched()) {
+            silenceMs = SILENCE_MS_MIN;
+        }
         return new Step(this, following.accept(token, prepare, prepare.ballot()), "");
     }
 

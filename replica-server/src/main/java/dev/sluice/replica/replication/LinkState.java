@@ -27,6 +27,18 @@ public record LinkState(
     /** A large prepare gets the additional time that it needs at 2 Mbit/s. */
     private static final int TRANSFER_BYTES_PER_MS = 250;
 
+    boolean hasBacklog() {
+        return freeBytes <= 0 || oldest != null;
+    }
+
+    LinkState asFull() {
+        return new LinkState(0, shareBytes, bytesPerSecond, measuredAtMs, lastAnswerMs, oldest);
+    }
+
+    LinkState withoutBatchLimit() {
+        return new LinkState(freeBytes, Long.MAX_VALUE, bytesPerSecond, measuredAtMs, lastAnswerMs, oldest);
+    }
+
     /** The time up to which the backlog explains why a prepare has no answer. */
     long explainsWaitUntilMs(long sentAtMs, long waitingSinceMs, long nowMs) {
         return oldest == null || !oldest.hasQueued(nowMs) || oldest.isAfter(sentAtMs)
@@ -40,6 +52,7 @@ public record LinkState(
         return oldest != null
                 && oldest.hasQueued(nowMs)
                 && !oldest.isAfter(other.measuredAtMs)
+                && (other.oldest == null || !other.oldest.hasQueued(nowMs) || other.oldest.isAfter(oldest.atMs()))
                 && SLOWER_TIMES * rate < other.rate(nowMs);
     }
 

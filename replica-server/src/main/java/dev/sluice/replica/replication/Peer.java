@@ -13,6 +13,11 @@ import org.jspecify.annotations.Nullable;
 final class Peer {
     private static final long RETRY_MS = 50;
     private static final long BEAT_MS = 500;
+    private static final long SLOW_MS_MIN = 1_000;
+
+    /** Even a slow link has no backlog between two batches. */
+    private static final long SLOW_GAP_MS = 500;
+
     /** Interval of the empty prepares with which an idle primary checks that its members agree on the configuration. */
     private static final long GROUP_CHECK_MS = 10_000;
 
@@ -36,6 +41,8 @@ final class Peer {
     private long wakeAtMs = -1;
     private long waitingSinceMs = -1;
     private long excusedUntilMs = Long.MIN_VALUE;
+    private long slowAloneSinceMs;
+    private long slowAloneUntilMs = Long.MIN_VALUE;
     private long lastSentMs;
     private boolean readingLog;
     private boolean counted;
@@ -202,9 +209,16 @@ final class Peer {
             return List.of();
         }
         if (mutations.isEmpty() || mutations.get(0).decree() != fromDecree) {
+            boolean tellsLearner = !counted && !withoutLog;
             withoutLog = true;
             notBeforeMs = nowMs + sender.limits().prepareTimeoutMs();
-            return List.of();
+            if (!tellsLearner) {
+                return List.of();
+            }
+            // The bare commit point shows the learner that no mutations are on their way. Its answer is of no use.
+            Effect.Send notice = message(sender, List.of(), nowMs);
+            inFlight.remove(notice.prepare().messageId());
+            return List.of(notice);
         }
         return List.of(message(sender, mutations, nowMs));
     }
@@ -261,11 +275,22 @@ final class Peer {
         }
         long sentAtMs = inFlight.values().iterator().next();
         if (isSlowAlone) {
+            slowAloneSinceMs = nowMs < slowAloneUntilMs ? slowAloneSinceMs : nowMs;
+            slowAloneUntilMs = nowMs + SLOW_GAP_MS;
             waitingSinceMs = Math.min(waitingSinceMs, sentAtMs);
         } else if (failuresInARow <= 1) {
             excusedUntilMs = Math.max(
                     excusedUntilMs, Math.min(nowMs, link.explainsWaitUntilMs(sentAtMs, waitingSinceMs, nowMs)));
         }
+    }
+
+    boolean isRetrying() {
+        return failuresInARow > 0;
+    }
+
+    /** True if its link alone has been slow for a while. Equal links can differ for a moment. */
+    boolean staysSlowAlone(long nowMs) {
+        return nowMs < slowAloneUntilMs && nowMs - slowAloneSinceMs >= SLOW_MS_MIN;
     }
 
     /** Marks the peer unreachable after the prepare timeout and a short retry. Returns true if it just became unreachable. */

@@ -63,16 +63,20 @@ final class Peers {
         return ackedByAll;
     }
 
-    /** The fullest link for which new writes must wait. */
+    /** The fullest link for which new writes must wait. Smaller batches would hide a link that alone is slow, and keep its peer in the partition. */
     LinkState bottleneck(Peer.Sender sender, long nowMs) {
         LinkState fullest = LinkState.UNLIMITED;
+        boolean hasSlowPeer = false;
         for (Peer peer : byNode.values()) {
-            LinkState link = sender.link(peer.node());
-            if (peer.isCounted() && link.freeBytes() < fullest.freeBytes() && !isSlowAlone(peer, sender, nowMs)) {
+            // A broken link looks empty.
+            LinkState link = peer.isRetrying() ? sender.link(peer.node()).asFull() : sender.link(peer.node());
+            if (peer.isCounted() && peer.staysSlowAlone(nowMs)) {
+                hasSlowPeer = true;
+            } else if (peer.isCounted() && link.freeBytes() < fullest.freeBytes()) {
                 fullest = link;
             }
         }
-        return fullest;
+        return hasSlowPeer && fullest.freeBytes() > 0 ? fullest.withoutBatchLimit() : fullest;
     }
 
     /** True if the partition is better off without the peer: enough other members have much faster links. */

@@ -30,8 +30,13 @@ public final class PrepareLink {
     private long lastAnswerMs = Long.MIN_VALUE / 2;
     private volatile LinkState state = new LinkState(WINDOW_BYTES_MIN, WINDOW_BYTES_MIN, 0, 0, 0, null);
 
-    /** A prepare in flight. {@code queueBytes} includes the prepare itself and those that were ahead of it. */
-    public record Sent(long number, long atMs, long bytes, long queueBytes) {
+    /**
+     * A prepare in flight.
+     *
+     * @param queueBytes the prepare itself and those that were ahead of it
+     * @param queueSinceMs when the link began to deliver those bytes
+     */
+    public record Sent(long number, long atMs, long bytes, long queueBytes, long queueSinceMs) {
         /** Even a link of 0.4 Mbit/s delivers the prepare in this time. Sending it again earlier would only lengthen the queue. */
         public long transferMsMax() {
             return Math.min(queueBytes, WINDOW_BYTES_MAX) / 50;
@@ -47,7 +52,7 @@ public final class PrepareLink {
         }
 
         long rate(long arrivalMs) {
-            return 1000 * queueBytes / Math.max(1, arrivalMs - atMs);
+            return 1000 * queueBytes / Math.max(1, arrivalMs - queueSinceMs);
         }
     }
 
@@ -57,7 +62,10 @@ public final class PrepareLink {
 
     public synchronized Sent onSent(long bytes, long nowMs) {
         bytesInFlight += bytes;
-        Sent sent = new Sent(++lastNumber, nowMs, bytes, bytesInFlight);
+        long sinceMs = inFlight.isEmpty()
+                ? nowMs
+                : Math.max(lastAnswerMs, inFlight.element().atMs());
+        Sent sent = new Sent(++lastNumber, nowMs, bytes, bytesInFlight, sinceMs);
         inFlight.add(sent);
         publish(nowMs);
         return sent;
@@ -82,6 +90,7 @@ public final class PrepareLink {
     public synchronized void onFailed(Sent sent, long nowMs) {
         if (inFlight.remove(sent)) {
             bytesInFlight -= sent.bytes();
+            bytesPerSecond = 0;
             publish(nowMs);
         }
     }

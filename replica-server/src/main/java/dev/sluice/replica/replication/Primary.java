@@ -325,7 +325,7 @@ final class Primary implements Role, Peer.Sender {
                 effects.add(new Effect.Report());
             }
         }
-        if (!proposals.isEmpty() && peers.bottleneck(this, nowMs).freeBytes() <= 0) {
+        if (!proposals.isEmpty() && peers.bottleneck(this, nowMs).hasBacklog()) {
             effects.addAll(proposals.refuseOverdue(nowMs));
         }
         effects.addAll(advance(nowMs));

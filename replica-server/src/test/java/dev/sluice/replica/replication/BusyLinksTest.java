@@ -53,6 +53,17 @@ final class BusyLinksTest extends ScriptedGroup {
     }
 
     @Test
+    void aBrokenLinkLetsNoWritesPileUp() {
+        a.to(c).hold();
+        a.write("x");
+        a.to(c).lose();
+
+        a.writeRows(2);
+
+        assertThat(a.logged()).containsExactly("x");
+    }
+
+    @Test
     void aQueueExcusesTheSecondariesWhileItMoves() {
         congest(b, c);
         a.write("x");
@@ -102,7 +113,7 @@ final class BusyLinksTest extends ScriptedGroup {
 
         drain(2, c);
         a.to(c).deliverFirst();
-        drain(2, c);
+        drain(3, c);
 
         assertThat(a.reported.unreachable()).hasSize(reported).doesNotContain(b.address);
     }
@@ -161,6 +172,21 @@ final class BusyLinksTest extends ScriptedGroup {
 
         pass(2_000);
         assertThat(d.learnedBy).hasSize(3);
+    }
+
+    @Test
+    void aPatientLearnerAsksAgainSoonIfThePrimarysLogIsGone() {
+        congest(d);
+        ballot(1, a, b, c).learner(d).tell(a, d);
+        a.to(d).deliverFirst();
+        pass(2_100);
+        a.writeRows(6);
+        a.log.remove(1L);
+
+        a.to(d).release();
+        pass(2_200);
+
+        assertThat(d.rows()).hasSize(6);
     }
 
     /** Queues 20 prepares of other partitions, and holds what follows them. */

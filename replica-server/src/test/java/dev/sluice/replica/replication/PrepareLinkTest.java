@@ -90,6 +90,26 @@ final class PrepareLinkTest {
     }
 
     @Test
+    void aPrepareBehindAnAlmostDeliveredOneDoesNotInflateTheRate() {
+        link.onSent(100_000, 0);
+
+        link.onAnswered(link.onSent(0, 990), 1_000);
+
+        assertThat(link.state().bytesPerSecond()).isEqualTo(100_000);
+    }
+
+    @Test
+    void aLinkThatIsStuckOrBrokenIsNotTheFasterOne() {
+        PrepareLink other = carried("2");
+        PrepareLink.Sent stuck = other.onSent(2_000_000, 10_000);
+        link.onSent(200_000, 10_000);
+        assertThat(link.state().isMuchSlowerThan(other.state(), 11_000)).isFalse();
+
+        other.onFailed(stuck, 11_000);
+        assertThat(link.state().isMuchSlowerThan(other.state(), 11_000)).isFalse();
+    }
+
+    @Test
     void anOldRateOfTheOtherLinkProvesNothing() {
         link.onSent(200_000, 60_000);
 

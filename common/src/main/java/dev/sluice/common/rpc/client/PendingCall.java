@@ -114,6 +114,11 @@ final class PendingCall<R extends TBase<?, ?>> {
                 why +=
                         "; a write gets this error if it is longer than the server's max_allowed_write_size (1 MiB by default)";
             }
+            if (frameOfReply.error() == ErrorCode.ERR_CAPACITY_EXCEEDED
+                    && rpc.taskCode().startsWith(DataRpcs.PREFIX)) {
+                why +=
+                        "; a write gets this error while the replicas' links or disks cannot keep up, or a disk is nearly full";
+            }
             String message = MessageCodec.readErrorMessage(frameOfReply.result());
             future.completeExceptionally(
                     new RpcException(frameOfReply.error(), rpc + (message.isEmpty() ? why : ": " + message)));

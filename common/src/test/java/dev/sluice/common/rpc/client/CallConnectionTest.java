@@ -1,6 +1,7 @@
 package dev.sluice.common.rpc.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
@@ -12,6 +13,7 @@ import dev.sluice.common.rpc.codec.ReplyFrame;
 import dev.sluice.common.rpc.transport.HelloHandshake;
 import dev.sluice.common.rpc.transport.RpcIo;
 import dev.sluice.wire.data.ReadResponse;
+import dev.sluice.wire.data.UpdateResponse;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -80,6 +82,16 @@ class CallConnectionTest {
         channel.runPendingTasks();
         assertThat(user.reasons()).hasSize(1);
         channel.finishAndReleaseAll();
+    }
+
+    @Test
+    void aBusyErrorNamesItsCauses() {
+        CompletableFuture<UpdateResponse> reply = new CompletableFuture<>();
+
+        new PendingCall<>(DataRpcs.PUT, reply, Unpooled.EMPTY_BUFFER, 0, 0)
+                .complete(new ReplyFrame(ErrorCode.ERR_CAPACITY_EXCEEDED, 1, Unpooled.EMPTY_BUFFER));
+
+        assertThatThrownBy(reply::join).hasMessageContaining("links or disks cannot keep up");
     }
 
     private record Closings(List<RpcException> reasons) implements ClientConnection.User {
