@@ -313,8 +313,11 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
 
     /** Doubles with each timeout, so that a slow request finishes. {@link #onSilence} notices a failover however long the attempt is. */
     private long attemptTimeoutMs(HostPort server) {
-        return (long) context.options().attemptTimeoutMs()
-                << Math.min(Collections.frequency(timedOut, server), Integer.SIZE);
+        long firstMs = context.options().attemptTimeoutMs();
+        // Attempts that are already long keep their number.
+        return firstMs >= context.options().timeoutMs() / 3
+                ? firstMs
+                : firstMs << Math.min(Collections.frequency(timedOut, server), Integer.SIZE);
     }
 
     private long valueBytes() {
