@@ -39,6 +39,9 @@ public final class NodeThrottle {
     /** Such a wait shows a saturation also if the process may use only some of the machine's CPUs. */
     private static final long SATURATED_WAIT_MICROS = 1_000;
 
+    /** One second. The bursts of a JIT compiler or a flush are shorter, and are when clients need their priority most. */
+    private static final int SATURATED_TICKS_MIN = 5;
+
     private final Config config;
     private final Clock clock;
     private final Processors processors;
@@ -53,6 +56,7 @@ public final class NodeThrottle {
     private long bytesSeen;
     private long cpuNanosSeen;
     private long requestsSeen;
+    private int saturatedTicks;
     private boolean yields;
 
     private volatile long networkWaitMicros;
@@ -127,9 +131,10 @@ public final class NodeThrottle {
         boolean hasClients = cpu.limit() > 0 || requests > requestsSeen;
         networkWaitMicros = hasClients ? processors.networkWaitMicros() : 0;
         double usedPart = (double) (cpuNanos - cpuNanosSeen) / 1e6 / ThrottleController.TICK_MS / processors.count();
-        setYields(hasClients
-                && processors.idlePart() + usedPart >= SPARE_PART_MIN
-                && networkWaitMicros < SATURATED_WAIT_MICROS);
+        boolean isSaturated = hasClients
+                && (processors.idlePart() + usedPart < SPARE_PART_MIN || networkWaitMicros >= SATURATED_WAIT_MICROS);
+        saturatedTicks = Math.max(0, Math.min(saturatedTicks + (isSaturated ? 1 : -1), 2 * SATURATED_TICKS_MIN));
+        setYields(hasClients && saturatedTicks < SATURATED_TICKS_MIN);
         Sample sample = new Sample(
                 spare,
                 Math.max(0, requests - requestsSeen), // the total falls when a replica closes

@@ -192,8 +192,29 @@ class CpuBudgetTest {
         server.idlePart = idlePart;
         server.waitMicros = () -> waitMicros;
         server.readMicros = () -> 90_000;
-        server.time.advance(1_000);
+        server.time.advance(2_000);
         assertThat(server.yields).isEqualTo(yields);
+    }
+
+    @Test
+    void onlyALastingSaturationChangesThePriority() {
+        Server server = new Server(8);
+        server.run(LOAD, 4).measure();
+        for (int burst = 0; burst < 10; burst++) {
+            server.waitMicros = () -> 5_000;
+            server.time.advance(600);
+            assertThat(server.yields).isTrue();
+            server.waitMicros = () -> 50;
+            server.time.advance(1_000);
+        }
+
+        server.waitMicros = () -> 5_000;
+        server.time.advance(60_000);
+        server.waitMicros = () -> 50;
+        server.time.advance(600);
+        assertThat(server.yields).as("after a short lull").isFalse();
+        server.time.advance(1_000);
+        assertThat(server.yields).isTrue();
     }
 
     @ParameterizedTest
