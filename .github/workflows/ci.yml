@@ -4,26 +4,28 @@ on:
   push:
     branches: [main]
   pull_request:
-  # These two start a soak run with new seeds.
-  schedule:
-    - cron: '17 1 * * 6'
-  workflow_dispatch:
+  workflow_call:
+    inputs:
+      java:
+        type: string
+        default: '17'
+      soak-part:
+        description: Runs this part of a soak with new seeds, instead of the tests of CI.
+        type: string
+        default: ''
 
 permissions:
   contents: read
 
+# In a call, github.workflow is the caller's name. The group must differ from the caller's, and from those of its other calls.
 concurrency:
-  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
+  group: ci-${{ github.workflow }}-${{ github.ref }}-${{ inputs.java }}-${{ inputs.soak-part }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
   test:
     runs-on: ubuntu-24.04
-    strategy:
-      fail-fast: false
-      matrix:
-        java: ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request') && '[17]' || '[17, 21, 25]') }}
-    timeout-minutes: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 90 || 360 }}
+    timeout-minutes: ${{ inputs.soak-part && 150 || 90 }}
     # Debian 12 with Git and npm. The tests install Debian packages, create network namespaces and kill process trees.
     container:
       image: node:24-bookworm
@@ -37,7 +39,7 @@ jobs:
       - uses: actions/setup-java@v6
         with:
           distribution: temurin
-          java-version: ${{ matrix.java }}
+          java-version: ${{ inputs.java || '17' }}
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
@@ -49,16 +51,16 @@ jobs:
           key: maven-${{ hashFiles('**/pom.xml', '**/released/Release.java') }}
           restore-keys: maven-
       - name: Build and test
+        env:
+          SOAK_PART: ${{ inputs.soak-part }}
         # The runner changes HOME, but Java takes the home directory from /etc/passwd.
         run: |
           export HOME=/root
           git config --global --add safe.directory '*'
-          case "$GITHUB_EVENT_NAME" in
-            push | pull_request) .ci/run ;;
-            *) .ci/run --soak --explore ;;
-          esac
+          if [ -n "$SOAK_PART" ]; then .ci/run "--soak=$SOAK_PART" --explore; else .ci/run; fi
       - uses: actions/upload-artifact@v7
         if: failure()
         with:
-          name: test-reports-jdk-${{ matrix.java }}
+          name: test-reports-${{ inputs.soak-part || 'ci' }}-jdk-${{ inputs.java || '17' }}
           path: '**/target/surefire-reports'
+          overwrite: true

@@ -15,6 +15,9 @@ defaults:
     shell: bash
 
 jobs:
+  ci:
+    uses: ./.github/workflows/ci.yml
+
   package:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
@@ -37,7 +40,7 @@ jobs:
 
   # A separate job, so that the build's plugins never run with the right to write.
   publish:
-    needs: package
+    needs: [ci, package]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:
