@@ -6,8 +6,8 @@ import java.util.Collections;
 import java.util.Deque;
 
 /**
- * The outcomes of the last rounds of probes on one link. TCP hides a lost packet, except that its retransmission delays the answer by at
- * least 200 ms. Distance and full queues delay all answers alike, so they become the baseline.
+ * Estimates the packet loss of one link from its recent probes. TCP resends a lost packet, so a loss shows only as an answer that is at least
+ * 200 ms late. An answer is compared with the fastest recent one, because a long or congested link delays all answers without losing any.
  */
 final class ProbeHistory {
     private static final int ROUNDS = 40;
@@ -38,6 +38,7 @@ final class ProbeHistory {
         return rounds.getLast() != Outcome.SILENT;
     }
 
+    /** Ignores the longest run of unanswered rounds: a single outage is not a lasting fault, and a timeout detects one that continues. */
     LinkHealth health() {
         int outage = 0;
         int longestOutage = 0;

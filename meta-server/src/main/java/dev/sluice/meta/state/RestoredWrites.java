@@ -7,11 +7,15 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Dates the client writes that came with app checkpoints, and that the write history therefore lacks. A {@code replace} with an as-of time
- * does not discard them: its export stands for them, and an older export would need them again.
+ * Finds the client writes that an app has received through an app checkpoint. A checkpoint has their rows, but not their write history, so
+ * no load can replay them. A load whose as-of time precedes such writes would lose them, and must be refused.
+ *
+ * <p>For example, an app is restored from a checkpoint of 06:00. An export as of 05:00 lacks the writes of 05:00 to 06:00. An export as of
+ * 07:00 includes them, and can be loaded. The export as of 05:00 is unsafe even after that load, so a {@code replace} with an as-of time
+ * inherits the restored writes of the generation that it replaces.
  */
 public record RestoredWrites(App app, LoadHistory history) {
-    /** All such writes of the current generation precede this time; 0 if it has none. */
+    /** Returns a time after all restored writes of the current generation, or 0 if it has none. */
     public long endMs() {
         List<RecordedLoad> lineage = lineage();
         boolean isComplete = history.hasAllLoadsSince(0) || lineage.stream().anyMatch(RestoredWrites::discardsWrites);
@@ -20,8 +24,8 @@ public record RestoredWrites(App app, LoadHistory history) {
     }
 
     /**
-     * Whether a checkpoint has taken the place of writes that clients made after the generation was last served. A rollback that only undoes
-     * the load of a checkpoint needs none of its writes.
+     * Whether a rollback to the generation would lose restored writes. That is so if a checkpoint that was loaded later has writes from after
+     * the generation was last served. If the checkpoint is older than that, the rollback only undoes its load, and loses nothing.
      */
     public boolean areLackedBy(long generation) {
         long servedUntilMs = history.loads().stream()
@@ -33,7 +37,7 @@ public record RestoredWrites(App app, LoadHistory history) {
         return lineage().stream().anyMatch(load -> discardsWrites(load) && endMsOf(load) > servedUntilMs);
     }
 
-    /** The recorded loads into the current generation, and into those whose writes it has inherited. */
+    /** Returns the recorded loads since the last {@code replace} that discarded client writes, including that one. */
     private List<RecordedLoad> lineage() {
         List<RecordedLoad> lineage = new ArrayList<>();
         long generation = history.dataTimes().generation();
@@ -53,7 +57,10 @@ public record RestoredWrites(App app, LoadHistory history) {
                 : 0;
     }
 
-    /** An upper bound for the loads that have left the history. The id of a load or generation is its start time. */
+    /**
+     * The history keeps only recent loads, and an older one may have restored a checkpoint. Returns the latest time at which the writes of
+     * such a checkpoint can end. The id of a load or generation is its start time.
+     */
     private long forgottenEndMs() {
         long firstRecorded = history.loads().get(history.loads().size() - 1).loadId();
         DataTimes times = history.dataTimes();
