@@ -54,6 +54,7 @@ final class MemberDriver implements ReplicaLoads {
     private final WriteLimit writeLimit;
     private final SwitchPriority priority;
     private MemberLoad load;
+    private long preparedLoadId;
     private @Nullable StagingAttempt work;
     private Ballot ballot = Ballot.NONE;
     private long groupSequence;
@@ -261,8 +262,7 @@ final class MemberDriver implements ReplicaLoads {
         priority.follow(
                 switching, switching != 0 && load.isToPublish() && target.view().isPrimary());
         boolean isStagingChanged = staging.follow(load.findOrderToStagePublish());
-        isStagingChanged |= writeLimit.follow(load.isToPublish()
-                || load.findOrderToStagePublish().filter(LoadOrder::keepsWrites).isPresent());
+        isStagingChanged |= writeLimit.follow(mayExportWrites());
         outcome.effects().forEach(this::perform);
         if (!outcome.passed().isEmpty() || isStagingChanged) {
             progressReporter.reportNow();
@@ -366,6 +366,13 @@ final class MemberDriver implements ReplicaLoads {
         onWork(state -> state.onGenerationChecked(check.attempt(), generation, isKept), "generation " + generation);
     }
 
+    /** After its preparation, nothing is exported until the publish, however long that waits for other members. */
+    private boolean mayExportWrites() {
+        return load.isToPublish()
+                ? preparedLoadId != load.stagedLoadId()
+                : load.findOrderToStagePublish().filter(LoadOrder::keepsWrites).isPresent();
+    }
+
     private void prepare(Publish publish) {
         DiskPreparations onDisk = node.preparations(target.loadDirectory());
         Runnable unregister = onDisk.register(target.engine()::preparationProgress);
@@ -379,7 +386,11 @@ final class MemberDriver implements ReplicaLoads {
                         publish.loadId(),
                         error.getMessage());
             }
+            preparedLoadId = publish.loadId();
             group.onPrepared(publish.loadId());
+            if (!closed && writeLimit.follow(mayExportWrites())) {
+                reportNow();
+            }
         });
     }
 

@@ -5,6 +5,7 @@ import dev.sluice.common.time.Clock;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
 /**
@@ -20,6 +21,7 @@ public final class CpuBudget {
     private final Processors processors;
     private final Clock clock;
     private final Map<Work, Account> accounts = new EnumMap<>(Work.class);
+    private final AtomicLong exemptNanos = new AtomicLong();
     /** In CPUs; 0 means unlimited. */
     private double limit;
 
@@ -67,7 +69,7 @@ public final class CpuBudget {
 
     /** Starts to measure a task. Its waits end at the signal. */
     public Pacer begin(Work work, StopSignal stop) {
-        return new Pacer(nanos -> charge(work, nanos), processors, clock, stop);
+        return new Pacer(nanos -> charge(work, nanos), exemptNanos::addAndGet, processors, clock, stop);
     }
 
     /** How long a task that has just paid should wait. Tasks that follow this advice are served in turn. */
@@ -87,6 +89,11 @@ public final class CpuBudget {
 
     synchronized long totalNanos() {
         return totalNanos;
+    }
+
+    /** The CPU time of exempt tasks since the previous call. */
+    long takeExemptNanos() {
+        return exemptNanos.getAndSet(0);
     }
 
     private synchronized long charge(Work work, long cpuNanos) {

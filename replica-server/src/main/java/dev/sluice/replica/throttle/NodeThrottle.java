@@ -130,7 +130,8 @@ public final class NodeThrottle {
         // Saves an idle server the reading of its scheduler statistics.
         boolean hasClients = cpu.limit() > 0 || requests > requestsSeen;
         networkWaitMicros = hasClients ? processors.networkWaitMicros() : 0;
-        double usedPart = (double) (cpuNanos - cpuNanosSeen) / 1e6 / ThrottleController.TICK_MS / processors.count();
+        long usedNanos = cpuNanos - cpuNanosSeen + cpu.takeExemptNanos();
+        double usedPart = (double) usedNanos / 1e6 / ThrottleController.TICK_MS / processors.count();
         boolean isSaturated = hasClients
                 && (processors.idlePart() + usedPart < SPARE_PART_MIN || networkWaitMicros >= SATURATED_WAIT_MICROS);
         saturatedTicks = Math.max(0, Math.min(saturatedTicks + (isSaturated ? 1 : -1), 2 * SATURATED_TICKS_MIN));

@@ -6,6 +6,7 @@ import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.time.Clock;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongConsumer;
 import java.util.function.LongUnaryOperator;
 
 /** Charges the CPU time of one task's threads to the {@link CpuBudget}. Thread-safe. */
@@ -16,6 +17,7 @@ public final class Pacer implements AutoCloseable {
     static final long PAUSE_MS_MAX = 500;
 
     private final LongUnaryOperator charge;
+    private final LongConsumer countExempt;
     private final Processors processors;
     private final Clock clock;
     private final StopSignal stop;
@@ -24,9 +26,13 @@ public final class Pacer implements AutoCloseable {
 
     private record Slice(long beganAtNanos, long cpuNanosBefore) {}
 
-    /** @param charge takes CPU nanoseconds, and returns the milliseconds to wait */
-    Pacer(LongUnaryOperator charge, Processors processors, Clock clock, StopSignal stop) {
+    /**
+     * @param charge takes CPU nanoseconds, and returns the milliseconds to wait
+     * @param countExempt takes them instead once the task is exempt
+     */
+    Pacer(LongUnaryOperator charge, LongConsumer countExempt, Processors processors, Clock clock, StopSignal stop) {
         this.charge = charge;
+        this.countExempt = countExempt;
         this.processors = processors;
         this.clock = clock;
         this.stop = stop;
@@ -50,11 +56,11 @@ public final class Pacer implements AutoCloseable {
     /** Pays and waits if the calling thread has used up its slice. A thread counts from its first call. Hold no lock. */
     public void pause() {
         Slice slice = slices.get(Thread.currentThread());
-        if (isExempt || (slice != null && clock.nowNanos() - slice.beganAtNanos < SLICE_NANOS)) {
+        if (slice != null && clock.nowNanos() - slice.beganAtNanos < SLICE_NANOS) {
             return;
         }
         long cpuNanos = processors.threadCpuNanos();
-        long waitMs = slice == null ? 0 : charge.applyAsLong(cpuNanos - slice.cpuNanosBefore);
+        long waitMs = slice == null ? 0 : pay(cpuNanos - slice.cpuNanosBefore);
         try {
             if (waitMs > 0) {
                 processors.sleep(stop, Math.min(waitMs, PAUSE_MS_MAX));
@@ -74,8 +80,16 @@ public final class Pacer implements AutoCloseable {
     @Override
     public void close() {
         Slice slice = slices.remove(Thread.currentThread());
-        if (slice != null && !isExempt) {
-            var unused = charge.applyAsLong(processors.threadCpuNanos() - slice.cpuNanosBefore);
+        if (slice != null) {
+            var unused = pay(processors.threadCpuNanos() - slice.cpuNanosBefore);
         }
+    }
+
+    private long pay(long cpuNanos) {
+        if (isExempt) {
+            countExempt.accept(cpuNanos);
+            return 0;
+        }
+        return charge.applyAsLong(cpuNanos);
     }
 }

@@ -2,8 +2,8 @@ package dev.sluice.replica.throttle;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import com.sun.management.OperatingSystemMXBean;
 import dev.sluice.bulkload.work.LoadThreads;
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
@@ -11,10 +11,13 @@ import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,6 +34,8 @@ public final class SystemProcessors implements Processors {
     private final boolean canRaisePriority = canRaisePriority();
     private long seenWaitNanos;
     private long seenSlices;
+    private long seenTicks;
+    private long seenIdleTicks;
 
     public SystemProcessors(Iterable<? extends Executor> networkThreads) {
         networkThreads.forEach(thread -> thread.execute(this::watchThisThread));
@@ -71,11 +76,33 @@ public final class SystemProcessors implements Processors {
         LoadThreads.setYielding(yields && canRaisePriority);
     }
 
+    /** The JDK's {@code getCpuLoad} may read this file once for each CPU, and shares its interval with the metric {@code system_cpu_usage}. */
     @Override
     public double idlePart() {
-        double load =
-                ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getCpuLoad();
-        return load >= 0 ? 1 - load : 0;
+        if (!canRaisePriority) {
+            return 0; // nothing depends on it then
+        }
+        try (BufferedReader lines = Files.newBufferedReader(Path.of("/proc/stat"))) {
+            return idlePart(Objects.requireNonNullElse(lines.readLine(), ""));
+        } catch (IOException | NumberFormatException e) {
+            LOG.debug("Cannot read the idle time of the CPUs", e);
+            return 0;
+        }
+    }
+
+    /** The line has the ticks of: user, nice, system, idle, iowait, irq, softirq and steal. Further columns repeat parts of these. */
+    synchronized double idlePart(String totals) {
+        long[] ticks = Stream.of(totals.split(" +"))
+                .skip(1)
+                .limit(8)
+                .mapToLong(Long::parseLong)
+                .toArray();
+        long all = LongStream.of(ticks).sum();
+        long idle = LongStream.of(ticks).skip(3).limit(2).sum();
+        double part = (double) (idle - seenIdleTicks) / Math.max(1, all - seenTicks);
+        seenIdleTicks = idle;
+        seenTicks = all;
+        return part;
     }
 
     private void watchThisThread() {

@@ -352,6 +352,22 @@ final class MemberDriverTest {
         });
     }
 
+    @Test
+    void aPreparedReplicaThatGetsItsTurnAgainAsksForNoLimit() throws IOException {
+        withStagedLoad((loads, metrics) -> {
+            loads.onDirective(toPublish(4).setKeepFromMs(1));
+            target.prepareEnds.get(0).accept(null);
+            loads.onDirective(toPublish(4).setKeepFromMs(1).setAwaitsTurn(true));
+            target.lastRound = new ExportRound(1 << 30, 1 << 30, 9_000);
+            time.advance(300);
+            assertThat(ownReport(loads).message()).contains("limited");
+
+            loads.onDirective(toPublish(4).setKeepFromMs(1));
+            time.advance(300);
+            assertThat(ownReport(loads).message()).doesNotContain("limited");
+        });
+    }
+
     /** The publish does the same work again, and its failure is handled there. */
     @Test
     void anotherFailureOfTheEngineDoesNotHoldTheLoadBack() throws IOException {

@@ -17,6 +17,7 @@ import dev.sluice.common.time.testing.VirtualTime;
 import dev.sluice.replica.ReplicaOptions;
 import dev.sluice.replica.throttle.CpuBudget.Work;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
@@ -215,6 +216,29 @@ class CpuBudgetTest {
         assertThat(server.yields).as("after a short lull").isFalse();
         server.time.advance(1_000);
         assertThat(server.yields).isTrue();
+    }
+
+    @Test
+    void aRestoreThatFillsTheCpusKeepsItsLowPriority() {
+        Server server = new Server(2);
+        server.waitMicros = () -> 50;
+        server.idlePart = 0;
+        Pacer restore = server.throttle.cpu().begin(LOAD, new StopSignal());
+        restore.exempt();
+        for (int ms = 0; ms < 3_000; ms++) {
+            server.threadNanos += 1_000_000;
+            server.time.advance(1);
+            restore.pause();
+        }
+        assertThat(server.yields).isTrue();
+        assertThat(server.sleptMs).isZero();
+    }
+
+    @Test
+    void theIdlePartCoversTheTimeSinceTheLastSampleAndIncludesWaitsForDisks() {
+        SystemProcessors processors = new SystemProcessors(List.of());
+        processors.idlePart("cpu  100 0 0 9000 0 0 0 0 0 0");
+        assertThat(processors.idlePart("cpu  150 10 5 9020 5 0 5 5 40 0")).isEqualTo(0.25);
     }
 
     @ParameterizedTest
