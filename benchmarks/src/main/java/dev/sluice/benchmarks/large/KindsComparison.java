@@ -1,9 +1,8 @@
 package dev.sluice.benchmarks.large;
 
-import dev.sluice.benchmarks.build.DuckDb;
-import dev.sluice.benchmarks.measure.Output;
 import dev.sluice.benchmarks.serving.Entities;
 import dev.sluice.benchmarks.serving.KvrocksStore;
+import dev.sluice.benchmarks.serving.ValkeyStore;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.file.LocalFileSystem;
 import java.io.IOException;
@@ -74,7 +73,9 @@ record KindsComparison(Workbench bench) {
             cluster.loadTable(input, Entities.APP);
             int cache = cluster.shrinkCache();
             try (Jedis gateway = new Jedis("127.0.0.1", cluster.startGateway(), TIMEOUT_MS)) {
-                copy(keys, gateway, kvrocks);
+                copy(keys, gateway, "Kvrocks", kvrocks.port());
+                kvrocks.compact();
+                compareBytes(title, cluster.storedBytes(), kvrocks, keys, gateway, data);
                 kvrocks.resizeCache(cache);
                 bench.run(List.of("sync"));
                 // These keys have the length of stored keys, and lie between them.
@@ -97,21 +98,25 @@ record KindsComparison(Workbench bench) {
     }
 
     private List<String> keysOf(Path input) throws IOException, StoppedException {
-        Path ids = bench.directory().resolve("ids.csv");
-        bench.duckDb()
-                .run(
-                        Output.text(
-                                "COPY (SELECT id FROM %s) TO %s (HEADER false)",
-                                DuckDb.literal(input), DuckDb.literal(ids)),
-                        ids.toString());
-        return Files.readAllLines(ids).stream()
-                .map(id -> Entities.APP + ":" + id)
-                .toList();
+        return bench.idsOf(input).stream().map(id -> Entities.APP + ":" + id).toList();
     }
 
-    private void copy(List<String> keys, Jedis gateway, KvrocksStore kvrocks) throws IOException, StoppedException {
-        bench.progress("copying %,d entities to Kvrocks", keys.size());
-        try (Jedis peer = new Jedis("127.0.0.1", kvrocks.port(), TIMEOUT_MS)) {
+    private void compareBytes(
+            String title, long ours, KvrocksStore kvrocks, List<String> keys, Jedis gateway, Entities data)
+            throws IOException, StoppedException {
+        kvrocks.requireCompressed();
+        bench.report((double) ours / kvrocks.storedBytes(), "%s, stored bytes ÷ Kvrocks", title);
+        try (ValkeyStore valkey = new ValkeyStore(
+                data, Files.createDirectories(bench.directory().resolve("reads/valkey")), bench.stop())) {
+            long empty = valkey.storedBytes();
+            copy(keys, gateway, "Valkey", valkey.port());
+            bench.report((double) ours / (valkey.storedBytes() - empty), "%s, stored bytes ÷ Valkey's memory", title);
+        }
+    }
+
+    private void copy(List<String> keys, Jedis gateway, String name, int port) throws StoppedException {
+        bench.progress("copying %,d entities to %s", keys.size(), name);
+        try (Jedis peer = new Jedis("127.0.0.1", port, TIMEOUT_MS)) {
             for (int from = 0; from < keys.size(); from += BATCH) {
                 bench.stop().throwIfStopped();
                 List<String> batch = keys.subList(from, Math.min(keys.size(), from + BATCH));
@@ -123,7 +128,6 @@ record KindsComparison(Workbench bench) {
                 }
             }
         }
-        kvrocks.compact();
     }
 
     private void compare(String title, List<Side> sides, List<String> keys) throws IOException, StoppedException {

@@ -27,7 +27,8 @@ import picocli.CommandLine.Spec;
         description = {
             "Measures a realistic table that is 32 times the block cache.",
             "",
-            "disk: the stored size, the bytes per read, cold reads against fio, and the read latency around a replace.",
+            "disk: the stored size, the bytes read from files per entity, 64 clients' cold reads against fio with blocks of 4"
+                    + " KiB, and the p99 of zipfian reads before, during and after a replace.",
             "cold: the same without the replace.",
             "kvrocks: batches through the gateway, against Kvrocks, and one round of background, on a fifth of the table.",
             "background: single reads during a replace, an app checkpoint and a scrub, and while Kvrocks loads."
@@ -35,8 +36,12 @@ import picocli.CommandLine.Spec;
             "loading: the p99 of single reads during a replace, against --baseline.",
             "backfill: the CPU time of pipelined writes against Kvrocks, with the same rows and memory.",
             "saturated: a replace that keeps the writes of a backfill, on one server, and on three with a fifth of the table.",
-            "replicas: batches, idle cost and memory of a server with 512 replicas, on a fifth of the table.",
-            "growth: a load, a changes-only night, an app checkpoint, a restore and a rebuilt server, with a fifth of the table and with twice the table.",
+            "replicas: batches, idle CPU and disk use, and peak memory against the sizing advice, with a fifth of the table in"
+                    + " 512 replicas. If ulimit -n is too low for one server, several share the replicas, and the idle cost is their sum.",
+            "growth: a load, a changes-only night, an app checkpoint, a restore and a rebuilt server, once with a fifth of the"
+                    + " table and once with twice the table, in 16 partitions. Fixed costs, such as starting a JVM, dominate in small"
+                    + " tables.",
+            "space: a week of nights for six kinds of table, on three servers whose file systems have the advised sizes. Needs root.",
             "",
             "These parts measure CPU time and bytes, with one replica of the whole table:",
             "night: the first changes-only night, and a night that changes 2 %% of the entities, against a full load.",
@@ -45,12 +50,15 @@ import picocli.CommandLine.Spec;
             "duckdb: a full load against DuckDB sorting the table, with 20 and with 300 columns.",
             "kinds: loads of six kinds of table against DuckDB, and cold batches from a fifth of each against Kvrocks.",
             "baseline: loads of six kinds of table, and uncached reads, against the tool and the servers of --baseline.",
-            "compacted: the size of those tables after a full compaction, and their cached and uncached reads against --baseline.",
-            "single: unpipelined reads through the gateway, against --baseline.",
+            "compacted: the size of those tables after a full compaction, and the replica server's CPU time for batches of 200"
+                    + " entities, cached and with a cache of 8 MiB, against --baseline.",
+            "single: 64 connections send the gateway 2,000 unpipelined reads per second, of one field or all, cached or"
+                    + " uncached. Compares the CPU time of the gateway and the server, without their JIT compilers, against --baseline.",
             "",
             "These parts use the production guide's settings, such as TLS, access control and fsync:",
             "production: latency and CPU time of 500 reads and 100 writes per second with three copies, alone or against --baseline.",
-            "killed: the reads of a Redis job that is killed with 2,000 pipelines outstanding, against --baseline.",
+            "killed: a Redis job sends 100 HGETALLs on each of 2,000 connections, and closes them without reading. Compares the"
+                    + " replica server's CPU time against --baseline, with one copy.",
             "",
             "Needs Linux, DuckDB, Kvrocks, fio and vmtouch, which bin/sluice installs. The exit code is 1 if a value is wrong."
         },
@@ -108,6 +116,7 @@ public final class LargeBenchmark implements Callable<Integer> {
         SATURATED,
         REPLICAS,
         GROWTH,
+        SPACE,
         NIGHT,
         MONTH,
         CHECKPOINT,
@@ -127,6 +136,7 @@ public final class LargeBenchmark implements Callable<Integer> {
                         LOADING,
                         BACKFILL,
                         SATURATED,
+                        SPACE,
                         NIGHT,
                         MONTH,
                         CHECKPOINT,
@@ -200,6 +210,7 @@ public final class LargeBenchmark implements Callable<Integer> {
                     SaturatedLoad.run(bench, whole, 1);
                     SaturatedLoad.run(bench, fifth, 3);
                 }
+                case SPACE -> SizedWeek.run(bench, whole);
                 case REPLICAS -> new ManyReplicas(bench, fifth).run();
                 case NIGHT -> NightlyCosts.nights(bench, whole, NightlyCosts.MEASURED_NIGHT);
                 case MONTH -> NightlyCosts.nights(bench, whole, 30);

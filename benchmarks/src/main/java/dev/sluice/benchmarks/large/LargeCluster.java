@@ -188,18 +188,29 @@ final class LargeCluster implements AutoCloseable {
         long before = engineBytes();
         loadTable(input, app);
         long loaded = engineBytes() - before;
+        Running compaction = startCompaction(app);
+        return () -> {
+            compaction.await();
+            return (double) (engineBytes() - before) / loaded;
+        };
+    }
+
+    interface Running {
+        void await() throws IOException, StoppedException;
+    }
+
+    Running startCompaction(String app) {
         client.admin().startManualCompaction(app, CompactionOptions.DEFAULTS.withBottommost());
         return () -> {
             while (client.admin().queryManualCompaction(app).orElse(0) < 100) {
                 servers.requireAllRunning();
                 bench.stop().sleep(200);
             }
-            return (double) (engineBytes() - before) / loaded;
         };
     }
 
     /** Leaves out staged files, which a server may still be deleting. */
-    private long engineBytes() throws IOException {
+    long engineBytes() throws IOException {
         long bytes = 0;
         for (Path replica : new LocalFileSystem().listPaths(files())) {
             Path engine = replica.resolve("engine");
@@ -247,8 +258,11 @@ final class LargeCluster implements AutoCloseable {
         while (client.admin().listNodes().get(layout.replicaServers().get(0)) == NodeStatus.NS_ALIVE) {
             bench.stop().sleep(100);
         }
-        new LocalFileSystem().deleteTree(files());
-        Files.createFile(Files.createDirectories(files()).resolve("confirm-replacement"));
+        // The directory itself may be a mount point.
+        for (Path entry : new LocalFileSystem().listPaths(files())) {
+            new LocalFileSystem().deleteTree(entry);
+        }
+        Files.createFile(files().resolve("confirm-replacement"));
         long start = System.nanoTime();
         servers.startReplicaServer(0);
         awaitHealthy();

@@ -42,6 +42,17 @@ record Workbench(
         return data.write(duckDb(), directory.resolve("table.parquet"));
     }
 
+    /** Reads the column {@code id} of an export. */
+    List<String> idsOf(Path export) throws IOException, StoppedException {
+        Path ids = directory.resolve("ids.csv");
+        duckDb().run(
+                        Output.text(
+                                "COPY (SELECT id FROM %s) TO %s (HEADER false)",
+                                DuckDb.literal(export), DuckDb.literal(ids)),
+                        ids.toString());
+        return Files.readAllLines(ids);
+    }
+
     /** Builds a set of the export, and returns the process. */
     MeasuredProcess build(Path export, Path root, int partitions, String... options)
             throws IOException, StoppedException {

@@ -4,9 +4,14 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
+import dev.sluice.common.file.LocalFileSystem;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.rocksdb.Options;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.SstFileReader;
 import redis.clients.jedis.Jedis;
 
 /** Kvrocks with Sluice's compression, and otherwise its defaults. It is compacted after the load, which is not timed. */
@@ -15,10 +20,6 @@ public final class KvrocksStore extends RedisServer {
             throws IOException, StoppedException {
         super(data, directory, stop);
         resizeCache(cacheMebibytes);
-    }
-
-    public int port() {
-        return port;
     }
 
     @Override
@@ -45,6 +46,25 @@ public final class KvrocksStore extends RedisServer {
     @Override
     public long storedBytes() throws IOException {
         return Store.sstBytes(directory);
+    }
+
+    /** By default, Kvrocks leaves its first levels uncompressed, and a small table never leaves them. That would flatter Sluice. */
+    public void requireCompressed() throws IOException {
+        RocksDB.loadLibrary();
+        for (Path file : new LocalFileSystem().listPaths(directory.resolve("data/db"))) {
+            if (file.toString().endsWith(".sst")) {
+                try (Options options = new Options();
+                        SstFileReader reader = new SstFileReader(options)) {
+                    reader.open(file.toString());
+                    String codec = reader.getTableProperties().getCompressionName();
+                    if (!codec.equals("ZSTD")) {
+                        throw new IllegalStateException(file + " has the compression " + codec + " instead of ZSTD");
+                    }
+                } catch (RocksDBException e) {
+                    throw new IOException("cannot read the properties of " + file, e);
+                }
+            }
+        }
     }
 
     @Override

@@ -68,6 +68,10 @@ abstract class RedisServer implements Store {
         }
     }
 
+    public int port() {
+        return port;
+    }
+
     abstract List<String> command(Path config);
 
     /** Returns a field of the server's INFO. */

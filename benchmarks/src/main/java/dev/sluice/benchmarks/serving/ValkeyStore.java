@@ -7,8 +7,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /** Valkey without persistence. */
-final class ValkeyStore extends RedisServer {
-    ValkeyStore(Entities data, Path directory, StopSignal stop) throws IOException, StoppedException {
+public final class ValkeyStore extends RedisServer {
+    public ValkeyStore(Entities data, Path directory, StopSignal stop) throws IOException, StoppedException {
         super(data, directory, stop);
         start("save \"\"");
     }
