@@ -74,7 +74,8 @@ public record DuckDb(String python, Path log, StopSignal stop) {
                 output.toString());
     }
 
-    private String query(String statement) throws IOException, StoppedException {
+    /** Returns the first value of the result. */
+    public String query(String statement) throws IOException, StoppedException {
         MeasuredProcess.run(List.of(python, "-c", PROGRAM, statement), log.resolveSibling("."), log, stop);
         List<String> lines = Files.readAllLines(log);
         return lines.get(lines.size() - 1);

@@ -309,7 +309,7 @@ final class LargeCluster implements AutoCloseable {
             before = now;
             bench.stop().sleep(1_000);
             now = cpu();
-        } while (now.minus(before).replicaServers() > IDLE_CORES_MAX);
+        } while (now.minus(before).replicaServers() > IDLE_CORES_MAX * pids().size());
         return now;
     }
 

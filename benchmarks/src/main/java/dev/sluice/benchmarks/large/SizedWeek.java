@@ -2,6 +2,7 @@ package dev.sluice.benchmarks.large;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.sluice.benchmarks.build.DuckDb;
 import dev.sluice.benchmarks.measure.SizingAdvice;
 import dev.sluice.benchmarks.serving.Entities;
 import dev.sluice.benchmarks.serving.Store;
@@ -37,6 +38,9 @@ final class SizedWeek {
     /** The minimum, so that the build sorts on disk, as with a table that is larger than memory. */
     private static final String MEMORY = "--memory=160M";
 
+    /** Long enough for the servers to delete the files of a dropped generation, as they do between real nights. */
+    private static final long DAY_MS = 10_000;
+
     private final Workbench bench;
     private final Path input;
     private final List<String> ids;
@@ -61,11 +65,9 @@ final class SizedWeek {
     }
 
     private void measure(String title) throws IOException, StoppedException {
-        bench.build(input, week.resolve("trial"), PARTITIONS);
-        long setBytes = Store.sstBytes(week.resolve("trial"));
+        long setBytes = setBytes();
         long writes = 7L * ids.size() / WRITTEN_ONE_IN;
-        // The logs hold no more than the history. The manual's allowance for full logs would hide an error in a small
-        // table.
+        // The logs hold no more than the history. The allowance for full logs would hide an error in a small table.
         long historyAndLogs = 2 * SizingAdvice.historyBytes(writes, WRITE_BYTES);
         try (LimitedDisks disks = new LimitedDisks(bench)) {
             List<Path> servers = new ArrayList<>();
@@ -74,7 +76,7 @@ final class SizedWeek {
                         week.resolve("cluster/replica-" + i), SizingAdvice.serverDiskBytes(setBytes, historyAndLogs)));
             }
             disks.mount(store, SizingAdvice.storeBytes(setBytes));
-            disks.mount(temporary, SizingAdvice.temporaryBytes(setBytes));
+            disks.mount(temporary, SizingAdvice.temporaryBytes(setBytes, rowGroupBytes()));
             long compactedBytes;
             try (LargeCluster cluster = LargeCluster.start(bench, "week/cluster", SERVERS, SERVERS)) {
                 compactedBytes = runWeek(cluster);
@@ -88,6 +90,24 @@ final class SizedWeek {
             report(title, "peak of --temp", disks.peakBytes(temporary), setBytes);
             report(title, "app checkpoint", Store.sstBytes(week.resolve("backup")), setBytes);
         }
+    }
+
+    /** A load, because {@code fileset build} would also write a delete for each null. */
+    private long setBytes() throws IOException, StoppedException {
+        Path root = week.resolve("trial-store");
+        try (LargeCluster cluster = LargeCluster.start(bench, "week/trial", 1, 1)) {
+            cluster.load(
+                    input, Entities.APP, "--hash-key=id", "--fields=*", "--partitions=" + PARTITIONS, "--root=" + root);
+        }
+        return Store.sstBytes(root);
+    }
+
+    private long rowGroupBytes() throws IOException, StoppedException {
+        if (!input.toString().endsWith(".parquet")) {
+            return 0;
+        }
+        return Long.parseLong(bench.duckDb()
+                .query("SELECT max(row_group_bytes) FROM parquet_metadata(" + DuckDb.literal(input) + ")"));
     }
 
     private void report(String title, String what, long bytes, long setBytes) {
@@ -139,6 +159,7 @@ final class SizedWeek {
                 "--root=" + store,
                 "--temp=" + temporary);
         verifyWrites(cluster, night);
+        bench.stop().sleep(DAY_MS);
     }
 
     private void verifyWrites(LargeCluster cluster, int night) {

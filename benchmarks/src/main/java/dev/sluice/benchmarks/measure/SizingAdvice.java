@@ -23,8 +23,8 @@ public final class SizingAdvice {
         return setBytes * 5 / 2;
     }
 
-    public static long temporaryBytes(long setBytes) {
-        return setBytes * 3 / 2;
+    public static long temporaryBytes(long setBytes, long parquetRowGroupBytes) {
+        return 2 * setBytes + parquetRowGroupBytes;
     }
 
     public static long replicaServerMebibytes(long heapMebibytes, long cacheMebibytes, int replicas) {
