@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -23,6 +24,8 @@ import java.util.stream.Stream;
 /** Renders a load's status as text: a headline for the app, then the partitions, unfinished ones first. */
 public final class LoadView {
     private static final int PARTITIONS_SHOWN_MAX = 16;
+    private static final Set<ReasonKind> DOWNLOADS =
+            Set.of(ReasonKind.SLOT_QUEUE, ReasonKind.SLOT_BLOCKED, ReasonKind.DOWNLOADING);
 
     private final LoadStatus status;
     private final Optional<LoadStatus.Transfer> transfer;
@@ -150,9 +153,11 @@ public final class LoadView {
                 : "";
     }
 
-    /** What the replicas do once all bytes are downloaded; empty before. Verification precedes the preparation. */
+    /** What the replicas do once nothing is left to download, as in a rollback; empty before. Verification precedes the preparation. */
     private String lastStep() {
-        return transfer.isPresent() || percent() < 99 || status.status() != BulkLoadStatus.BLS_DOWNLOADING
+        boolean downloads = transfer.isPresent()
+                || status.reasons().stream().map(ReasonKind::of).anyMatch(DOWNLOADS::contains);
+        return downloads || status.status() != BulkLoadStatus.BLS_DOWNLOADING
                 ? ""
                 : Stream.of("verifying", "preparing")
                         .flatMap(step -> status.reasons().stream()

@@ -192,6 +192,14 @@ public class LoadViewTest {
     }
 
     @Test
+    void aLogNamesTheStepOfARollbackFromItsStart() {
+        assertThat(log(poll -> ReasonKind.PREPARING.reason("preparing the publish: copying the kept client writes")))
+                .singleElement()
+                .asString()
+                .endsWith("] 0% preparing the publish: copying the kept client writes");
+    }
+
+    @Test
     void aLimitOnWritesIsShownDuringThePublish() {
         assertThat(log(BulkLoadStatus.BLS_INGESTING, poll -> ReasonKind.WRITE_LIMIT.reason("writes are limited")))
                 .endsWith("  partition 0: writes are limited");
