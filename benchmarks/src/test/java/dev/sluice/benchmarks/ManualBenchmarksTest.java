@@ -14,7 +14,8 @@ import picocli.CommandLine;
 
 /** Parses the benchmark commands of the manual, which take too long to run. */
 final class ManualBenchmarksTest {
-    private static final Pattern COMMAND = Pattern.compile("bin/sluice benchmark ([^`#\\n]+)");
+    private static final Pattern COMMAND = Pattern.compile("bin/sluice benchmark (?!ARGUMENTS)([^`#\\n]+)");
+    private static final Pattern TABLE_ROW = Pattern.compile("(?m)^\\| [^`|]+ \\| `([^`]+)` \\|$");
 
     @Test
     void documentedCommandsAreValid() throws IOException {
@@ -27,9 +28,13 @@ final class ManualBenchmarksTest {
                         .forEach(found -> commands.add(found.group(1).strip()));
             }
         }
+        TABLE_ROW
+                .matcher(Files.readString(Path.of("..", "docs", "reference", "benchmarks.md")))
+                .results()
+                .forEach(found -> commands.add(found.group(1)));
 
         assertThat(commands)
-                .hasSizeGreaterThan(10)
+                .hasSizeGreaterThan(30)
                 .allSatisfy(command -> assertThat(new CommandLine(new Benchmarks())
                                 .parseArgs(command.split(" +"))
                                 .hasSubcommand())

@@ -42,7 +42,8 @@ import picocli.CommandLine.Spec;
                     + " one with as many fields in 300 columns. They share one session, whose first round is not counted.",
             "",
             "threads: builds a table of 20 columns from 32 gzipped CSV files, in a JVM that is told of 32 CPUs. The CPU time of"
-                    + " all build threads divided by that of the busiest is an upper bound of the speed-up.",
+                    + " all build threads divided by that of the busiest is an upper bound of the speed-up, because threads that"
+                    + " take turns look parallel. Here, higher is better.",
             "",
             "The other sides take turns on one CSV file: plain sorts all rows in memory and writes them with fsync; fileset is"
                     + " \"sluice fileset build --memory=256M\"; spark is the Spark sink with local[2] and a heap of 1 GiB."

@@ -24,6 +24,8 @@ import picocli.CommandLine.Spec;
                     + "are stubs that send reports but transfer no data. Downloads take two seconds each, five "
                     + "at a time on a node. CPU time covers the leader's tasks, excluding encoding and sockets. One "
                     + "warm-up cluster is not counted.",
+            "",
+            "The journal is in memory. For 100,000 partitions, set SLUICE_JAVA_OPTIONS=-Xmx14g.",
         },
         mixinStandardHelpOptions = true)
 public final class ControlPlaneBenchmark implements Callable<Integer> {

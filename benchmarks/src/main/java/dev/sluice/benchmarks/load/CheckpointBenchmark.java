@@ -41,7 +41,9 @@ import picocli.CommandLine.Spec;
             "",
             "Each round loads a set into a fresh cluster of three replica servers in this process, checkpoints and restores the app,"
                     + " and copies the set's files once, with fsync. Restored rows are verified. It then measures"
-                    + " fixed-rate reads during a checkpoint, and updates, reads and writes with and without epochs."
+                    + " fixed-rate reads during a checkpoint, and updates, reads and writes with and without epochs.",
+            "",
+            "With --unchanged, an incremental checkpoint follows a full one in a local directory, without any write in between."
         },
         mixinStandardHelpOptions = true,
         showDefaultValues = true,

@@ -34,6 +34,9 @@ import picocli.CommandLine.Spec;
                     + " on a cluster in this process. Peak resident memory is measured with a process for the builder and for"
                     + " each server (Linux only). A replica server's limit is the manual's sizing advice.",
             "",
+            "Two apps load the same exports, in which different rows change each night. The downloads of --changes-only include"
+                    + " the full sets that its limits force from time to time.",
+            "",
             "Every load is a replace, during which a client without retries writes and reads 500 rows per second. All rows are"
                     + " verified after each load. The exit code is 1 if a row is wrong or a client operation failed."
         },

@@ -36,7 +36,11 @@ import picocli.CommandLine.Spec;
         description = {
             "Measures the CPU time of requests while hot_keys watches, divided by the time without it.",
             "",
-            "A client and three replica servers run in this process. Short rounds alternate, and the first third warms up."
+            "A client and three replica servers run in this process. Short rounds alternate, and the first third warms up.",
+            "",
+            "The client reads and writes cached entities of 20 fields. The keys are uniform, so the sketches replace keys most"
+                    + " often. The figures are medians of the CPU time of all Java threads, for single reads, batches of 100 entities, and"
+                    + " writes."
         },
         mixinStandardHelpOptions = true)
 public final class HotKeysBenchmark implements Callable<Integer> {

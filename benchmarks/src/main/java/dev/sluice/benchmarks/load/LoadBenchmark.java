@@ -41,6 +41,8 @@ import picocli.CommandLine.Spec;
                     + " cluster of three replica servers in this process, whose rows are compared at the end. A smaller load"
                     + " under five times the reads warms up the JIT compiler first, and is not timed.",
             "",
+            "The build of the sets is not timed either. The time of the client writes is extrapolated from the sample.",
+            "",
             "The exit code is 1 if an operation failed or was rejected, or a row is wrong."
         },
         mixinStandardHelpOptions = true,

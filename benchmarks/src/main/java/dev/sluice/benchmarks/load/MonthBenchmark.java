@@ -24,7 +24,10 @@ import picocli.CommandLine.Spec;
             "One cluster in this process has an app for each mode: merge, replace and behind. Each day, every app loads a"
                     + " new set while clients read and write. The peaks of disk use, live heap, open files and SST count over"
                     + " the last five days are compared with those of days 6 to 10. The exit code is 1 if a client read a"
-                    + " wrong value."
+                    + " wrong value.",
+            "",
+            "The app of mode behind loads new keys each day, which expire after three days. Its disk use rises, because expired"
+                    + " values wait for a compaction, and the app keeps every expired key until a replace."
         },
         mixinStandardHelpOptions = true,
         showDefaultValues = true,

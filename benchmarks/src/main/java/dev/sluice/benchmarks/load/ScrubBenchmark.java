@@ -35,7 +35,10 @@ import picocli.CommandLine.Spec;
             "Measures the p99 of reads during a scrub, divided by the quiet p99.",
             "",
             "Loads a set into a cluster of three replica servers in this process. A reader with a fixed rate then runs through"
-                    + " rounds of a quiet period and a scrub on all servers. The first round warms up and does not count."
+                    + " rounds of a quiet period and a scrub on all servers. The first round warms up and does not count.",
+            "",
+            "The files are in the page cache, so the scrubs compete only for CPU time. Each server has its own CPU budget on the"
+                    + " same cores. For a single server, run large --parts background."
         },
         mixinStandardHelpOptions = true,
         showDefaultValues = true,

@@ -36,7 +36,9 @@ import picocli.CommandLine.Spec;
             "Measures the time between the first and the last partition switching in a replace.",
             "",
             "Runs a cluster of three replica servers in this process. Each round overwrites some rows, and"
-                    + " then measures the times at which the primaries apply a replace. The first round warms up and does not count."
+                    + " then measures the times at which the primaries apply a replace. The first round warms up and does not count.",
+            "",
+            "Logs are fsynced."
         },
         mixinStandardHelpOptions = true,
         showDefaultValues = true,

@@ -41,6 +41,9 @@ import picocli.CommandLine.Spec;
                     + " the file set with fsync. Memory that each phase needs is touched before it begins. All rows are compared"
                     + " at the end. The rounds that warm up the servers are not timed.",
             "",
+            "--overlap times a build alone, and then a load alone, with downloads limited to the rate of the build. With a"
+                    + " perfect overlap, doing both at once takes as long as the slower of the two.",
+            "",
             "The exit code is 1 if a row is wrong."
         },
         mixinStandardHelpOptions = true,

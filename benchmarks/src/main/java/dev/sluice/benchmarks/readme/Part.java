@@ -22,6 +22,18 @@ enum Part {
                     "Kvrocks",
                     "gateway, 1 entity .* Kvrocks is"),
             new Row("the same", "Valkey", "gateway, 1 entity .* Valkey is")),
+    LARGE_LOAD(
+            "serving --entities=4000000 --fields=10 --seconds=1 --stores=sluice,valkey",
+            new Row(
+                    "load 4 million entities of 10 fields, time with the build",
+                    "Valkey",
+                    "its build: time ÷ Valkey is")),
+    WRITES(
+            "serving --writes=1 --entities=200000 --seconds=5",
+            new Row(
+                    "Redis client: overwrite two fields of 1,000 entities, p50",
+                    "Kvrocks",
+                    "1 copy: p50 ÷ Kvrocks is")),
     COLD(
             "large --parts=cold --size=400MiB",
             new Row(
@@ -33,7 +45,9 @@ enum Part {
             new Row("Redis client: read 100 entities from disk, p50", "Kvrocks", "all fields, cold: .*:"),
             new Row("the same for missing entities", "Kvrocks", "missing entities, cold: .*:"),
             new Row("load a table, CPU time", "DuckDB sorting it", "load ÷ DuckDB.*:"),
-            new Row("store a table, bytes", "Parquet", "(?<!CSV), stored bytes ÷ input:")),
+            new Row("store one copy of a table, bytes", "Parquet", "(?<!CSV), stored bytes ÷ input:"),
+            new Row("the same", "Kvrocks with zstd", "stored bytes ÷ Kvrocks:"),
+            new Row("the same", "Valkey's memory", "stored bytes ÷ Valkey's memory:")),
     HBASE(
             "visible --peer=benchmarks/hbase --size=2GiB --rounds=1",
             new Row(
@@ -84,6 +98,6 @@ enum Part {
     /** As on the command line. */
     @Override
     public String toString() {
-        return name().toLowerCase(Locale.ROOT);
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 }

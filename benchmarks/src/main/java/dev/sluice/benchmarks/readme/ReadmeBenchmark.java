@@ -30,7 +30,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "readme",
         description = {
-            "Measures every figure of the README, in about 35 minutes.",
+            "Measures every figure of the README, in about 45 minutes.",
             "",
             "Runs other benchmarks, each in its own process, and ends with the version, the machine and the README's tables.",
             "",

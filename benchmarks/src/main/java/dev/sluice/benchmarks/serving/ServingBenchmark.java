@@ -27,6 +27,14 @@ import picocli.CommandLine.Spec;
                     + " 1, 100 and 1,000 random entities per call: with all data cached, beside another client's batches, and with a cache"
                     + " of a tenth of the data. The Redis gateway is compared with each peer. The peers' programs must be on PATH; bin/sluice installs them with micromamba if they are not.",
             "",
+            "An entity has 100 random digits. Sluice has one replica server and 8 partitions, and is read with Java's"
+                    + " getEntities. Valkey runs without persistence. Kvrocks uses zstd, and is compacted. Both are read with Jedis,"
+                    + " through one MGET or a pipeline of HMGETs. After a warm-up, the stores take short turns. The files stay in the page"
+                    + " cache.",
+            "",
+            "With --writes, a pipeline of 1,000 HSETs overwrites two fields of uncached entities. Neither store calls fsync, and"
+                    + " Sluice keeps a write history.",
+            "",
             "The exit code is 1 if a value is wrong."
         },
         mixinStandardHelpOptions = true,

@@ -31,6 +31,13 @@ import picocli.CommandLine.Spec;
             "",
             "Each client makes a full handshake, authenticates and reads a field. It retries after 5 s. Finally, clients that "
                     + "give up after 2 s arrive at the gateway's capacity, and at three times that rate.",
+            "",
+            "2,000 clients reach a restarted process over 5 s, a restarted process at once, and a warm process at once. Each"
+                    + " case shows the CPU time per connection, the time until all have joined, and the longest read of a connected client."
+                    + " The gateway has the production guide's settings, and its CPU time includes its JIT compiler.",
+            "",
+            "The overload runs with each TLS provider. BoringSSL gets an RSA-4096 key there, because clients on the same cores"
+                    + " cannot offer three times its capacity with P-256.",
         },
         mixinStandardHelpOptions = true)
 public final class ReconnectBenchmark implements Callable<Integer> {

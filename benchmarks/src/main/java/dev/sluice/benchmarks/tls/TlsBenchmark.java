@@ -44,6 +44,8 @@ import picocli.CommandLine.Spec;
             "",
             "A server in this process echoes each request. The figures are the CPU time of client and server together, "
                     + "without and with TLS: the median, minimum and maximum of the rounds.",
+            "",
+            "The server reads no rows, so TLS has a smaller share of a real read.",
         },
         mixinStandardHelpOptions = true)
 public final class TlsBenchmark implements Callable<Integer> {
