@@ -14,8 +14,7 @@ import picocli.CommandLine;
 
 /** Parses the benchmark commands of the manual, which take too long to run. */
 final class ManualBenchmarksTest {
-    private static final Pattern COMMAND = Pattern.compile("bin/sluice benchmark (?!ARGUMENTS)([^`#\\n]+)");
-    private static final Pattern TABLE_ROW = Pattern.compile("(?m)^\\| [^`|]+ \\| `([^`]+)` \\|$");
+    private static final Pattern COMMAND = Pattern.compile("(?:bin/sluice |`)benchmark ([^`#\\n]+)");
 
     @Test
     void documentedCommandsAreValid() throws IOException {
@@ -28,10 +27,6 @@ final class ManualBenchmarksTest {
                         .forEach(found -> commands.add(found.group(1).strip()));
             }
         }
-        TABLE_ROW
-                .matcher(Files.readString(Path.of("..", "docs", "reference", "benchmarks.md")))
-                .results()
-                .forEach(found -> commands.add(found.group(1)));
 
         assertThat(commands)
                 .hasSizeGreaterThan(30)
