@@ -13,7 +13,7 @@ import java.util.Optional;
  * @param sst options for writing SST files
  * @param memoryBytesMax total memory for rows, buffers and SST files in progress, excluding the JVM's own overhead
  * @param threads number of partitions written concurrently
- * @param temporaryDirectory holds sorted runs of up to 1.5 times the size of the set; ideally on the same disk as the store
+ * @param temporaryDirectory holds sorted runs of up to twice the size of the set; ideally on the same disk as the store
  * @param badRowsMax maximum number of bad rows to skip; one more fails the build
  * @param hasSidecars true to write {@code .<name>.meta} files, which Pegasus requires in a local directory
  * @param signingKey if present, the set is signed with this key

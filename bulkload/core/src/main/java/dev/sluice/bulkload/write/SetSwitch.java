@@ -198,8 +198,15 @@ public final class SetSwitch {
     private IOException withStoreState(Older older, boolean isSent, IOException failure) {
         return new IOException(
                 store.describe(location.directory()) + ": " + describeStoredSet(older, isSent) + ": "
-                        + failure.getMessage(),
+                        + withRemedy(String.valueOf(failure.getMessage())),
                 failure);
+    }
+
+    /** A message that continues after the operating system's reason has its own remedy. */
+    private static String withRemedy(String message) {
+        return message.endsWith("No space left on device") || message.endsWith("Disk quota exceeded")
+                ? message + "; free some space there, for the new set beside any earlier sets"
+                : message;
     }
 
     /** Describes which set is in the store, as far as that is known after a store failure. */

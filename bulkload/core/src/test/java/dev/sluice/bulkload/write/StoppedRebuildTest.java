@@ -150,6 +150,17 @@ class StoppedRebuildTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"No space left on device", "Disk quota exceeded"})
+    void aFullStoreIsReportedWithItsRemedy(String reason) {
+        FaultyBlockStore store = new FaultyBlockStore(new InMemoryBlockStore());
+        store.onChange((what, path) -> {
+            throw new BlockStoreException(Kind.PERMANENT, path + ": " + reason);
+        });
+
+        assertThatThrownBy(() -> build(store, "new")).hasMessageContaining(reason + "; free some space there");
+    }
+
     private static String manifestOf(int partition, boolean replaces) {
         return LOCATION.manifestPath(partition) + (replaces ? "-" : "");
     }
