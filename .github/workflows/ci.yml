@@ -25,7 +25,8 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ inputs.soak-part && 150 || 90 }}
+    # A soak's test times out after three hours, and only then reports where it hangs.
+    timeout-minutes: ${{ inputs.soak-part && 240 || 90 }}
     # Debian 12 with Git and npm. The tests install Debian packages, create network namespaces and kill process trees.
     container:
       image: node:24-bookworm
@@ -59,7 +60,7 @@ jobs:
           git config --global --add safe.directory '*'
           if [ -n "$SOAK_PART" ]; then .ci/run "--soak=$SOAK_PART" --explore; else .ci/run; fi
       - uses: actions/upload-artifact@v7
-        if: failure()
+        if: failure() || cancelled()
         with:
           name: test-reports-${{ inputs.soak-part || 'ci' }}-jdk-${{ inputs.java || '17' }}
           path: '**/target/surefire-reports'
