@@ -89,6 +89,11 @@ final class SizedWeek {
             report(title, "peak of the store", disks.peakBytes(store), setBytes);
             report(title, "peak of --temp", disks.peakBytes(temporary), setBytes);
             report(title, "app checkpoint", Store.sstBytes(week.resolve("backup")), setBytes);
+            long advisedBytes = SizingAdvice.serverUseBytesMax(setBytes, historyAndLogs);
+            if (serverBytes > advisedBytes) {
+                throw new IllegalStateException(title + ": a server has used " + serverBytes
+                        + " bytes, but the manual allows for " + advisedBytes);
+            }
         }
     }
 
