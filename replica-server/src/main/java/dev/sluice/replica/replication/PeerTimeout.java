@@ -7,6 +7,12 @@ final class PeerTimeout {
     /** Even a slow link has no backlog between two batches. */
     private static final long SLOW_GAP_MS = 500;
 
+    /**
+     * A link that stays slow gets full batches, and shows as slow only once the faster links have delivered each. If those need longer
+     * than this, the batch alone takes five times as long on the slow link, which expires the timeout.
+     */
+    private static final long FULL_BATCH_GAP_MS = 1_250;
+
     private long waitingSinceMs = -1;
     private long excusedUntilMs = Long.MIN_VALUE;
     private long slowAloneSinceMs;
@@ -29,7 +35,7 @@ final class PeerTimeout {
     /** The link alone is slow, so all the time in its queue counts. */
     void blameQueue(long sentAtMs, long nowMs) {
         slowAloneSinceMs = nowMs < slowAloneUntilMs ? slowAloneSinceMs : nowMs;
-        slowAloneUntilMs = nowMs + SLOW_GAP_MS;
+        slowAloneUntilMs = nowMs + (nowMs - slowAloneSinceMs >= SLOW_MS_MIN ? FULL_BATCH_GAP_MS : SLOW_GAP_MS);
         waitingSinceMs = Math.min(waitingSinceMs, sentAtMs);
     }
 
