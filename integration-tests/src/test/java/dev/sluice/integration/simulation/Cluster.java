@@ -95,6 +95,9 @@ final class Cluster implements StateListener {
     private final boolean hasRacks;
     private final boolean isRealSize;
 
+    /** Whether each meta server has the host of the replica server with its number. */
+    private final boolean sharesHosts;
+
     private final BugInjection bugInjection;
     private final Set<Long> publishedLoads = new TreeSet<>();
     private final Set<Integer> expiredApps = new TreeSet<>();
@@ -109,20 +112,33 @@ final class Cluster implements StateListener {
     }
 
     Cluster(long seed, boolean logFsync, BugInjection sabotage, boolean hasRacks) {
-        this(seed, logFsync, sabotage, hasRacks, NODES, false);
+        this(seed, logFsync, sabotage, hasRacks, NODES, false, false);
     }
 
     /** A cluster with default options, whose replica servers have the rates of {@link Hardware}. */
     static Cluster ofRealSize(long seed, int servers) {
-        Cluster cluster = new Cluster(seed, false, BugInjection.NONE, false, servers, true);
+        Cluster cluster = new Cluster(seed, false, BugInjection.NONE, false, servers, true, false);
         cluster.disableInternalChecks();
         cluster.world.allowPendingTasks(200_000);
         cluster.network.setConditions(new SimulatedNetwork.Weather(0, 0, 0, 0));
         return cluster;
     }
 
+    static Cluster ofThreeMachines(long seed) {
+        Cluster cluster = new Cluster(seed, true, BugInjection.NONE, false, NODES, false, true);
+        cluster.useThreeMachines();
+        return cluster;
+    }
+
     private Cluster(
-            long seed, boolean logFsync, BugInjection sabotage, boolean hasRacks, int servers, boolean isRealSize) {
+            long seed,
+            boolean logFsync,
+            BugInjection sabotage,
+            boolean hasRacks,
+            int servers,
+            boolean isRealSize,
+            boolean sharesHosts) {
+        this.sharesHosts = sharesHosts;
         this.isRealSize = isRealSize;
         this.hasRacks = hasRacks;
         this.bugInjection = sabotage;
@@ -276,7 +292,7 @@ final class Cluster implements StateListener {
     }
 
     /** Restarts a new cluster with three replica servers, and the default leases and timeouts. */
-    void useThreeMachines() {
+    private void useThreeMachines() {
         metaOptions.keySet().removeIf(option -> option.startsWith("meta_server.node_"));
         reshape(REPLICAS, Map.of());
         replicaOptions.remove("replication.prepare_timeout_ms_for_secondaries");
@@ -339,8 +355,8 @@ final class Cluster implements StateListener {
         return addresses;
     }
 
-    private static HostPort metaAddress(int index) {
-        return new HostPort("10.0.0." + (index + 1), 34601);
+    private HostPort metaAddress(int index) {
+        return new HostPort((sharesHosts ? "10.0.1." : "10.0.0.") + (index + 1), 34601);
     }
 
     /** Returns the running meta leader that holds a lease, or null. */

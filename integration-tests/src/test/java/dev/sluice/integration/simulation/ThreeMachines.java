@@ -42,8 +42,7 @@ final class ThreeMachines {
     }
 
     ThreeMachines(long seed, int partitions) {
-        cluster = new Cluster(seed, true, BugInjection.NONE);
-        cluster.useThreeMachines();
+        cluster = Cluster.ofThreeMachines(seed);
         scenario = new Scenario(cluster, partitions, Map.of());
         operator = new Operator(scenario);
         chance = cluster.random().fork("machines");
