@@ -59,7 +59,11 @@ final class ProcessCluster implements AutoCloseable {
         this.client = client;
         this.partitions = partitions;
         Readiness.await(client, REPLICAS, (int) PATIENCE.toMillis());
-        this.appId = admin().createApp(APP, partitions, REPLICAS, Map.of(), false);
+        // On a busy machine, a server that has just started can lose its short lease again.
+        this.appId = await().atMost(PATIENCE)
+                .pollDelay(Duration.ZERO)
+                .ignoreExceptionsMatching(e -> String.valueOf(e.getMessage()).contains("nodes are alive"))
+                .until(() -> admin().createApp(APP, partitions, REPLICAS, Map.of(), false), id -> id > 0);
         awaitHealthy();
     }
 
