@@ -114,7 +114,7 @@ final class MetaMembersTest {
         await().atMost(PATIENCE).until(() -> shell("meta_members").contains(after.strip()));
 
         int soFar = changes.get();
-        await().atMost(PATIENCE).until(() -> changes.get() > soFar + 5);
+        await().atMost(PATIENCE).until(() -> changing.isDone() || changes.get() > soFar + 5);
         ending = true;
         assertThat(changing).succeedsWithin(PATIENCE);
         assertThat(admin.app(APP).getEnvs()).containsEntry(ENV, String.valueOf(changes.get()));
