@@ -19,7 +19,6 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Servers keep their data in a locale with its own digits, and with a default charset that is not UTF-8. */
@@ -30,7 +29,7 @@ final class LocaleTest {
     private static final int ROWS = 200;
     private static final char ARABIC_ZERO = '\u0660';
 
-    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    @TempDir
     private Path directory;
 
     @Test

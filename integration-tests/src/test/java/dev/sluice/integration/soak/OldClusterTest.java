@@ -39,7 +39,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
@@ -77,7 +76,7 @@ final class OldClusterTest {
     private static final int ARCHIVE_ROWS = 500;
     private static final int LARGE_VALUE_BYTES = 900_000;
 
-    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    @TempDir
     private Path directory;
 
     private final long seed = Long.getLong("sluice.seed", Long.getLong("sluice.seeds.first", 0));
