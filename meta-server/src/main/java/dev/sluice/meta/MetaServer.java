@@ -55,8 +55,8 @@ import dev.sluice.meta.members.GroupJoiner;
 import dev.sluice.meta.members.GroupReplacementDetector;
 import dev.sluice.meta.members.JournalRepair;
 import dev.sluice.meta.members.MemberCommands;
+import dev.sluice.meta.members.RemovalWatch;
 import dev.sluice.meta.members.RivalSearch;
-import dev.sluice.meta.members.SupersededJournalWatch;
 import dev.sluice.meta.node.LeaderPortWatch;
 import dev.sluice.meta.state.MetaState;
 import java.io.IOException;
@@ -70,7 +70,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -99,7 +101,7 @@ public final class MetaServer implements AutoCloseable {
     private @Nullable RatisJournal journal;
     private @Nullable JournalRepair repair;
     private @Nullable GroupJoiner entry;
-    private @Nullable SupersededJournalWatch superseded;
+    private @Nullable RemovalWatch removal;
     private @Nullable MetaLeader leader;
     private @Nullable MetaWiring wiring;
     private @Nullable StoreThreads storeThreads;
@@ -293,8 +295,8 @@ public final class MetaServer implements AutoCloseable {
                         metrics::ofTaskCode,
                         tls,
                         guard));
-        superseded = new SupersededJournalWatch(servers, raft.members(), raft::clusterId, others);
-        superseded.start(loop, () -> end(this::reportSuperseded));
+        removal = new RemovalWatch(servers, raft.members(), raft::clusterId, others);
+        removal.start(loop, () -> end(this::reportSuperseded));
         repairing.start(others, entering::start, this::onFatal);
         watch.start();
         AddressFile.write(Path.of(config.get(MetaOptions.DATA_DIR)), addresses.own());
@@ -365,20 +367,20 @@ public final class MetaServer implements AutoCloseable {
 
     /** Distinguishes removal from the group from a journal failure, since the journal closes the same way in both cases. */
     private Throwable reasonOf(Throwable cause) {
-        if (superseded != null && superseded.check().join()) {
-            return reportSuperseded();
+        if (removal != null) {
+            RemovalWatch.Verdict verdict =
+                    removal.awaitVerdict(ms -> LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(ms)));
+            if (verdict.status() == RemovalWatch.Status.SUPERSEDED) {
+                return reportSuperseded();
+            }
+            if (verdict.status() == RemovalWatch.Status.REMOVED) {
+                RemovedException removed = RemovedException.removed(self, verdict.group());
+                LOG.error("{}", removed.getMessage());
+                return removed;
+            }
         }
-        GroupJoiner entered = entry;
-        RatisJournal raft = journal;
-        Optional<List<HostPort>> group =
-                entered == null || raft == null ? Optional.empty() : entered.findGroupWithoutThis(raft.clusterId());
-        if (group.isEmpty()) {
-            LOG.error("Fatal error: this meta server is shutting down", cause);
-            return cause;
-        }
-        RemovedException removed = RemovedException.removed(self, group.get());
-        LOG.error("{}", removed.getMessage());
-        return removed;
+        LOG.error("Fatal error: this meta server is shutting down", cause);
+        return cause;
     }
 
     private Throwable reportSuperseded() {

@@ -171,10 +171,10 @@ public final class GroupMembership {
         return founders;
     }
 
-    /** The members, sorted by address; empty until this member has a configuration. */
+    /** The members, sorted by address; empty until this member has opened its log and has a configuration. */
     public List<Member> all() {
         Opened open = opened;
-        RaftServer.Division division = division();
+        RaftServer.Division division = divisionWithLog();
         if (open == null || division == null) {
             return List.of();
         }
@@ -190,7 +190,7 @@ public final class GroupMembership {
      * new member has the configuration: the others can commit it alone, but the new member does not vote before.
      */
     public boolean isChanging() {
-        RaftServer.Division division = division();
+        RaftServer.Division division = divisionWithLog();
         if (division == null) {
             return false;
         }
@@ -260,6 +260,12 @@ public final class GroupMembership {
         Set<String> others = part.stream().map(peer -> peer.getId().toString()).collect(Collectors.toSet());
         boolean counts = others.remove(self);
         return new Majority(Set.copyOf(others), part.size() / 2 + (counts ? 0 : 1));
+    }
+
+    /** True once Ratis has closed the journal. */
+    public boolean isClosed() {
+        RaftServer.Division division = division();
+        return division != null && !division.getInfo().isAlive();
     }
 
     /** True if this member's own configuration includes it. */
@@ -397,7 +403,9 @@ public final class GroupMembership {
 
     private Member describe(Opened open, RaftServer.Division division, RaftPeer peer) {
         String id = peer.getId().toString();
-        boolean leads = peer.getId().equals(division.getInfo().getLeaderId());
+        // Ratis remembers the leader after it has closed.
+        boolean leads = division.getInfo().isAlive()
+                && peer.getId().equals(division.getInfo().getLeaderId());
         if (id.equals(open.self())) {
             long committed = division.getRaftLog().getLastCommittedIndex();
             return new Member(id, own().clients(), peer.getAddress(), leads, committed, leads ? 0 : -1);
@@ -437,7 +445,18 @@ public final class GroupMembership {
         return member.clients().host() + ":" + member.raftPort();
     }
 
-    private RaftServer.@Nullable Division division() {
+    /** Null until Ratis has read the newest image and opened the log. Only the exception tells. */
+    private RaftServer.@Nullable Division divisionWithLog() {
+        RaftServer.Division division = division();
+        try {
+            return division == null || division.getRaftLog() == null ? null : division;
+        } catch (IllegalStateException e) {
+            LOG.debug("The journal is still opening, so its members are not known", e);
+            return null;
+        }
+    }
+
+    RaftServer.@Nullable Division division() {
         Opened open = opened;
         if (open == null) {
             return null;

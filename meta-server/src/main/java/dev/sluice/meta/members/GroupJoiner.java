@@ -8,15 +8,12 @@ import dev.sluice.common.time.ThreadEventLoop;
 import dev.sluice.meta.journal.GroupMembership;
 import dev.sluice.meta.journal.GroupMembership.Member;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -118,46 +115,6 @@ public final class GroupJoiner implements AutoCloseable {
 
     List<HostPort> servers() {
         return servers;
-    }
-
-    /**
-     * Returns the group's members if its leader does not list this server, although this server has a journal. Blocks briefly for the other
-     * servers' replies.
-     */
-    public Optional<List<HostPort>> findGroupWithoutThis(String clusterId) {
-        String id = members.self().id();
-        Set<HostPort> asked = new TreeSet<>(servers);
-        asked.addAll(members.addresses());
-        asked.remove(self);
-        List<CompletableFuture<List<HostPort>>> answers = asked.stream()
-                .map(server -> others.call(server, MemberCommands.MEMBERS, List.of())
-                        .handle((answer, failure) ->
-                                answer == null || GroupIdentity.from(answer).isForeignTo(clusterId, self)
-                                        ? List.<HostPort>of()
-                                        : groupWithout(id, answer, server)))
-                .toList();
-        return answers.stream()
-                .map(CompletableFuture::join)
-                // If the address is still listed, this server lost its journal and is being readmitted.
-                .filter(group -> !group.isEmpty() && !group.contains(self))
-                .findFirst();
-    }
-
-    /** The members listed in the leader's reply; empty if they include {@code id} or the reply is not from the leader. */
-    static List<HostPort> groupWithout(String id, JsonNode answer, HostPort server) {
-        List<HostPort> group = new ArrayList<>();
-        boolean leads = false;
-        for (JsonNode member : answer.path(MemberCommands.ALL)) {
-            HostPort address =
-                    HostPort.parse(member.path(MemberCommands.ADDRESS).asText());
-            if (member.path(MemberCommands.ID).asText().equals(id)) {
-                return List.of();
-            }
-            leads |= address.equals(server)
-                    && member.path(MemberCommands.ROLE).asText().equals(MemberCommands.LEADER);
-            group.add(address);
-        }
-        return leads ? group : List.of();
     }
 
     @Override

@@ -159,15 +159,10 @@ public final class GroupReplacementDetector {
         if (replaced) {
             return;
         }
-        // Reschedule first, so that an exception below does not end the polling.
         loop.schedule(POLL_MS, this::pollPeriodically);
-        try {
-            var unused = queryAll(isGroupHealthy(others.members(), silentMsMax) ? unseen() : all());
-            if (identity().isReplacement() && !identity().cluster().isEmpty()) {
-                unused = queryRivals();
-            }
-        } catch (IllegalStateException e) {
-            LOG.info("Postponed checking the other servers' meta group until the journal is open: {}", e.getMessage());
+        var unused = queryAll(isGroupHealthy(others.members(), silentMsMax) ? unseen() : all());
+        if (identity().isReplacement() && !identity().cluster().isEmpty()) {
+            unused = queryRivals();
         }
     }
 

@@ -181,8 +181,7 @@ public final class JournalRepair implements AutoCloseable {
 
         private boolean repair(Map<HostPort, JsonNode> answers) throws IOException {
             boolean hasLeader = answers.entrySet().stream()
-                    .anyMatch(answer -> !GroupJoiner.groupWithout("", answer.getValue(), answer.getKey())
-                            .isEmpty());
+                    .anyMatch(answer -> MemberCommands.isFromLeader(answer.getValue(), answer.getKey()));
             // With only itself in server_list, a server without a journal would found a new group.
             if (hasLeader && servers.size() > 1) {
                 moveAside(found);

@@ -1,5 +1,6 @@
 package dev.sluice.meta.members;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.command.JsonText;
 import dev.sluice.common.command.RemoteCommands;
@@ -119,6 +120,15 @@ public final class MemberCommands {
      */
     static List<String> discover(HostPort server, List<HostPort> servers, int newestFormat, String process) {
         return List.of(server.toString(), text(servers), newestFormat + ":" + process);
+    }
+
+    /** True if the server that gave this reply to {@link #MEMBERS} lists itself as the leader. */
+    static boolean isFromLeader(JsonNode answer, HostPort server) {
+        return answer.path(ALL)
+                .valueStream()
+                .anyMatch(
+                        member -> HostPort.parse(member.path(ADDRESS).asText()).equals(server)
+                                && member.path(ROLE).asText().equals(LEADER));
     }
 
     static String text(List<HostPort> servers) {

@@ -96,6 +96,9 @@ class GroupMembershipTest {
         handOverTo(find(another(first)));
         change(leader -> leader.remove(first.journal().members().self()));
         await().until(() -> List.copyOf(first.heard().log).stream().anyMatch(each -> each.startsWith("failed")));
+        assertThat(running)
+                .filteredOn(each -> each.journal().members().isClosed())
+                .containsExactly(first);
         close(first);
         awaitMembers(3);
         awaitCommittedEntries(20);

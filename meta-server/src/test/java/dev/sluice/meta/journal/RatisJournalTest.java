@@ -1,5 +1,6 @@
 package dev.sluice.meta.journal;
 
+import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -155,6 +156,39 @@ class RatisJournalTest extends JournalContract {
             }
         }
         assertThat(olderImage).isPositive();
+    }
+
+    @Test
+    void aLeaderThatRatisHasClosedIsNotListedAsTheLeader() throws IOException {
+        try (RatisJournal journal = open()) {
+            startLeading(journal);
+            assertThat(journal.members().all()).singleElement().matches(GroupMembership.Member::leads);
+            requireNonNull(journal.members().division()).close();
+            assertThat(journal.members().isClosed()).isTrue();
+            assertThat(journal.members().all()).singleElement().matches(member -> !member.leads());
+        }
+    }
+
+    /** Ratis reads the image after the configuration, and before it opens the log. */
+    @Test
+    void aMemberThatStillReadsItsImageListsNoMembers() throws IOException {
+        try (Journal journal = open()) {
+            RecordingListener heard = startLeading(journal);
+            settle(journal.propose(bytes("one")));
+            images("m0").write(heard.terms.get(0), heard.indexes.get(0), MetaState.EMPTY);
+        }
+        try (RatisJournal journal = open()) {
+            List<Object> seen = new ArrayList<>();
+            journal.start(new RecordingListener() {
+                @Override
+                public void onImage(long term, long index, MetaState state) {
+                    seen.add(journal.members().all());
+                    seen.add(journal.members().isChanging());
+                }
+            });
+            assertThat(seen).containsExactly(List.of(), false);
+            assertThat(journal.members().all()).hasSize(1);
+        }
     }
 
     @Test

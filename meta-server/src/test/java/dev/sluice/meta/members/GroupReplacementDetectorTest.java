@@ -54,9 +54,8 @@ class GroupReplacementDetectorTest {
         assertThat(successors).containsExactly(FIRST);
     }
 
-    /** The membership is unknown until the journal is open. */
     @Test
-    void pollingContinuesAfterAFailure() {
+    void pollingContinuesOnceTheJournalIsOpen() {
         answers.put(FIRST, NEWER);
         isOpen = false;
         watch.start();
@@ -199,10 +198,7 @@ class GroupReplacementDetectorTest {
 
         @Override
         public List<Member> members() {
-            if (!isOpen) {
-                throw new IllegalStateException("log is uninitialized");
-            }
-            return members;
+            return isOpen ? members : List.of();
         }
 
         @Override

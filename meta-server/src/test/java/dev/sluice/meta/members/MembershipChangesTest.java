@@ -2,10 +2,8 @@ package dev.sluice.meta.members;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.common.HostPort;
 import dev.sluice.meta.journal.GroupMembership.Member;
-import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -58,18 +56,6 @@ class MembershipChangesTest {
                 .isEqualTo(SECOND);
         assertThat(MembershipChanges.successor(List.of(LEADER, justDied, THIRD), SILENT_MS_MAX))
                 .isEqualTo(THIRD);
-    }
-
-    @Test
-    void onlyTheLeaderReportsRemovedMembers() throws IOException {
-        String answer = """
-                {"members": [{"address": "10.0.0.1:34601", "id": "m0", "role": "leader"},
-                             {"address": "10.0.0.2:34601", "id": "m1", "role": "follower"}]}""";
-        var parsed = new ObjectMapper().readTree(answer);
-        assertThat(GroupJoiner.groupWithout("m2", parsed, LEADER.clients()))
-                .containsExactly(LEADER.clients(), SECOND.clients());
-        assertThat(GroupJoiner.groupWithout("m2", parsed, SECOND.clients())).isEmpty();
-        assertThat(GroupJoiner.groupWithout("m1", parsed, LEADER.clients())).isEmpty();
     }
 
     @Test
