@@ -503,7 +503,7 @@ struct PartitionDirective {
     50: optional WireTimeline timeline;                  // since format 11; absent: the partition's first timeline, with id 0
     51: optional bool membersServe;                      // with a timeline, to a non-member: a copy outside it is to be set aside
     52: optional map<i64, i64> renewals;                 // since format 13, by generation: if this load replaces it, it is dropped at once
-    60: optional LogPosition commitLimit;                // since format 14, below minReplicaCount: nothing after it may be committed
+    60: optional LogPosition commitLimit;                // since format 14, below minReplicaCount: nothing after it may be committed; also set while suspended, to ask for `complete`
 }
 
 struct Directives {

@@ -95,6 +95,36 @@ final class LostMachineTest {
     }
 
     @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aMemberThatWasCutOffEndsASuspensionAloneUnlessItRestarts(boolean restarts) {
+        ThreeMachines three = new ThreeMachines(8);
+        SimulatedNode sick = three.cluster.node(three.operator.primary());
+        SimulatedNode member = three.others(sick).get(0);
+        SimulatedNode former = three.others(sick).get(1);
+        former.kill();
+        three.within(FAILOVER_MS_MAX, "writes", three::acceptsWrites);
+        three.cluster.metaAddresses().forEach(meta -> three.cluster.network().block(member.address(), meta));
+        sick.kill();
+        three.scenario.run(FAILOVER_MS_MAX);
+        three.scenario.start(sick);
+        assertThat(three.operator.firstPartition().voters()).containsExactly(sick.address(), member.address());
+
+        sick.kill();
+        if (restarts) {
+            member.losePower();
+            member.start();
+        }
+        three.cluster.network().heal();
+        three.scenario.start(former);
+        three.scenario.run(FAILOVER_MS_MAX);
+
+        assertThat(three.findServing(FIRST).isEmpty()).isEqualTo(restarts);
+        if (!restarts) {
+            three.requireProgress();
+        }
+    }
+
+    @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void restartedCopiesWaitAndTheAdviceServesTheirRows(boolean areLearners) {
         ThreeMachines three = new ThreeMachines(2);

@@ -114,7 +114,9 @@ final class ThreeMachines {
                             }));
         }
         scenario.run(150);
-        return answers[0] == cluster.state().partitionsOf(Scenario.APP_ID).size();
+        // Without a meta leader, the state has no partitions.
+        return answers[0] > 0
+                && answers[0] == cluster.state().partitionsOf(Scenario.APP_ID).size();
     }
 
     /** The primary that serves reads now. */

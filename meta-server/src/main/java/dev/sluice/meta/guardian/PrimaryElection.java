@@ -30,7 +30,7 @@ import java.util.stream.Collectors;
  * <p>A replica cannot tell whether its own log is complete, because a log that was cut at a record boundary looks valid. At most one
  * replica is damaged, so the election waits for two <em>voters</em>: the members of the last configuration that accepted writes. The most
  * complete of their copies has every acknowledged write. "Empty" and "corrupt" count as answers. One of the {@link EligibleReplicas} needs
- * no second answer.
+ * no second answer. Nor does a member that was only cut off, once the other voters are dead.
  *
  * <p>A {@linkplain Partition#substitutes substitute} is such a damaged replica, so some other member must have a copy. Failing that, the
  * voters are presumed complete if all of them are back and nothing contradicts them. The partition then starts a new {@link Timeline}, so
@@ -176,7 +176,8 @@ public final class PrimaryElection {
         List<HostPort> members = partition.configuration().members();
         // A single member may have committed mutations that the others lack.
         boolean isOnlyMemberAwaited = members.size() == 1 && awaited.contains(members.get(0));
-        if (isOnlyMemberAwaited || voters.size() - awaited.size() < Math.min(QUORUM, voters.size())) {
+        boolean hasQuorum = voters.size() - awaited.size() >= Math.min(QUORUM, voters.size());
+        if (isOnlyMemberAwaited || !(hasQuorum || hasLastSurvivor(awaited))) {
             return Optional.empty();
         }
         List<HostPort> holders = holders();
@@ -195,6 +196,14 @@ public final class PrimaryElection {
         boolean isProvenShort = members.size() > 1
                 && holders.stream().anyMatch(node -> replica(node).lastCommittedDecree() > prepared);
         return isProvenShort ? Optional.empty() : best;
+    }
+
+    /** True if a member has kept running, and would succeed the dead ones in a partition that is not suspended. */
+    private boolean hasLastSurvivor(List<HostPort> awaited) {
+        return awaited.stream().allMatch(node -> view.liveness(node) == NodeLiveness.DEAD)
+                && holders().stream()
+                        .anyMatch(node -> partition.configuration().hasMember(node)
+                                && replica(node).isComplete());
     }
 
     /** Says what the partition waits for, and names the command that accepts the risk. */

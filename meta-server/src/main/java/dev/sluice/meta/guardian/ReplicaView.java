@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param lastPreparedBallot the ballot of the last mutation in its log; {@link Ballot#NONE} if unknown
  * @param wantsNewBallot from a primary whose creation failed: creation is possible now, but only under a new ballot;
  *     from an inactive member: see {@link BallotRenewal}
- * @param isComplete in a partition with an {@link Eligibility}: it has the commit limit, and all that it acknowledged as a member
+ * @param isComplete in a partition that is suspended or has an {@link Eligibility}: it has the commit limit, and all that it acknowledged
+ *     as a member
  * @param wantedCommitLimit from a primary that needs a later commit limit to serve
  */
 public record ReplicaView(

@@ -85,6 +85,10 @@ final class DirectiveFactory {
                     timeline.preparedBallot()));
         }
         if (partition.waitsForElection() && app.isAvailable()) {
+            if (eligibility == null && FormatFeature.ELIGIBLE_REPLICAS.isIn(state.format())) {
+                // Only under a limit does a replica report whether it is complete.
+                directive.setCommitLimit(new LogPosition(0, 0));
+            }
             // No replica has a role, and every copy is kept.
             return Optional.of(directive);
         }

@@ -207,7 +207,6 @@ class PrimaryElectionTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             123 suspend            | ok, silent log=9             | same
-            123 suspend            | complete                     | same
             123 suspend            | ok, dead, dead, ok           | same
             123 suspend            | ok, ok, stale log=9          | 1
             123 suspend drop       | ok, ok, ok                   | same
@@ -216,6 +215,14 @@ class PrimaryElectionTest {
             123 1 suspend forget=1 | dead, ok, log=6              | 3
             1234 12 suspend        | ok, dead, ok, ok             | same
             123 suspend            | dead, ok, ok                 | 2
+            # A member that kept running decides alone only if no other voter can answer.
+            123 suspend    | dead, complete        | 2
+            123 suspend    | silent, complete      | same
+            123 suspend    | dead, stale complete  | same
+            123 suspend    | ok, complete hung     | 1
+            123 suspend    | log=9, complete       | 1
+            123 12 suspend | dead, dead, complete  | same
+            123 1 suspend  | dead, complete        | same
             # Damaged copies
             123 suspend   | failed log=9, ok             | 2
             123 suspend   | failed log=9 committed=5, ok | 2

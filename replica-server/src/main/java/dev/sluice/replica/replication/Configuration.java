@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param minReplicaCount minimum number of members for a write
  * @param sequence orders the leader's directives within one ballot; older directives are ignored
  * @param handOver the primary must stop serving and report that, because another member is about to replace it
- * @param commitLimit the last mutation that may be committed, while former members are eligible to replace the primary; otherwise null
+ * @param commitLimit the last mutation that may be committed, while former members are eligible to replace the primary or the
+ *     partition is suspended; otherwise null
  */
 public record Configuration(
         Ballot ballot,
