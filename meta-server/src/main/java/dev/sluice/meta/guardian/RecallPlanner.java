@@ -85,12 +85,13 @@ public final class RecallPlanner {
             return ready(better.get(), List.of());
         }
         // A new primary prepares again only what it has not committed: the rest must be committed on its secondaries
-        // too.
+        // too. A secondary with a shorter log may lack an acknowledged write, and must not succeed the primary.
         return ready(
                 best,
                 holders.stream()
                         .filter(node -> !node.equals(best))
-                        .filter(node -> hasNotRestarted(node) || committed(node) >= committed(best))
+                        .filter(node -> hasNotRestarted(node)
+                                || (committed(node) >= committed(best) && prepared(node) >= prepared(best)))
                         .toList());
     }
 

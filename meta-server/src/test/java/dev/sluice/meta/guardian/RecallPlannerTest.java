@@ -110,6 +110,7 @@ class RecallPlannerTest {
             123 suspend | ok, log=9, ok                      | same
             123         | failed log=9, ok, ok               | 23
             123         | primary committed=5, secondary, ok | 12
+            123         | log=9, log=8, log=9                | 13
             # The old primary may still serve.
             123 | silent, ok, ok   | waits for 1
             123 | arriving, ok, ok | waits for 1
