@@ -66,6 +66,14 @@ final class AdminOperationsTest {
         assertAll(runs);
     }
 
+    /** With this seed, the load is released while the reply to its declined commit waits behind the entry of the restore. */
+    @Test
+    @Tag("long")
+    void aLoadContinuesIfItIsReleasedJustAfterItsManifestsWereDeclined() throws Exception {
+        long seed = 104199140L + "RESTORE_ANOTHER_APP in READING_MANIFESTS".hashCode();
+        run(AdminOperation.RESTORE_ANOTHER_APP, RunState.READING_MANIFESTS, Kind.MERGE, seed);
+    }
+
     private static void run(AdminOperation operation, RunState state, Kind kind, long seed) throws Exception {
         Operator operator = new Operator(seed);
         Scenario scenario = operator.scenario;

@@ -41,6 +41,8 @@ final class ManifestPinning {
     private final LoadDecisions decisions;
     /** The ids of loads whose manifests are being read or committed, so that they are not read twice. */
     private final Set<Long> reading = new HashSet<>();
+    /** Those of them that were considered meanwhile. The commit may already have been declined, for a reason that has passed. */
+    private final Set<Long> again = new HashSet<>();
 
     private final Set<Gpid> rechecking = new HashSet<>();
 
@@ -59,13 +61,18 @@ final class ManifestPinning {
 
     void onLeading() {
         reading.clear();
+        again.clear();
     }
 
     /** Starts reading the manifests if the load needs them and no read is in progress. */
     void consider(AppLoad load) {
         long loadId = load.loadId();
         int appId = load.plan().appId();
-        if (!load.needsManifests() || !reading.add(loadId)) {
+        if (!load.needsManifests()) {
+            return;
+        }
+        if (!reading.add(loadId)) {
+            again.add(loadId);
             return;
         }
         manifests.read(
@@ -93,7 +100,7 @@ final class ManifestPinning {
     }
 
     private void fail(int appId, long loadId, LoadError error) {
-        reading.remove(loadId);
+        endRead(loadId);
         LOG.warn("app {}: load {}: {}", appId, loadId, error);
         var unused = decisions.change(appId, now -> now.decideFailed(loadId, error));
     }
@@ -114,7 +121,7 @@ final class ManifestPinning {
                 .filter(load -> load.loadId() == plan.loadId() && load.needsManifests())
                 .isPresent();
         if (!isWanted || !decisions.isLeading()) {
-            reading.remove(plan.loadId());
+            endRead(plan.loadId());
             return;
         }
         var unused = SizeGuard.check(leader.state(), plan, set.size(), SizeGuard.now(leader), nodes)
@@ -158,17 +165,19 @@ final class ManifestPinning {
                 .whenComplete((changed, failure) -> {
                     if (next < set.pins().size() && Boolean.TRUE.equals(changed)) {
                         pin(appId, loadId, set, next);
-                    } else {
-                        reading.remove(loadId);
+                    } else if (endRead(loadId) && decisions.isLeading()) {
+                        leader.state().loads().find(appId).ifPresent(this::consider);
                     }
                 });
     }
 
+    /** Returns whether the load was considered during the read. */
+    private boolean endRead(long loadId) {
+        reading.remove(loadId);
+        return again.remove(loadId);
+    }
+
     private List<LoadChange> pinOrRefuse(AppLoad load, long loadId, PinnedSet set, int from) {
-        if (!load.needsManifests()) {
-            // Not deferred to the reply: the load may have resumed by then and would wait for this read.
-            reading.remove(loadId);
-        }
         Optional<LoadError> shortage = from == 0 ? SpaceCheck.findShortage(load, set.pins(), nodes) : Optional.empty();
         shortage.ifPresent(error -> LOG.warn("app {}: load {}: {}", load.plan().appId(), loadId, error));
         if (shortage.isPresent()) {
