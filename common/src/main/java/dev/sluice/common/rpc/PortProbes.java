@@ -65,6 +65,12 @@ public final class PortProbes {
         return reached;
     }
 
+    /** True if the server has answered since the last call of {@link #probe}. */
+    public boolean hasAnswered(HostPort server) {
+        Link link = links.get(server);
+        return link != null && !link.connection.roundTripsMs.isEmpty();
+    }
+
     /** The recent results for each server that is being probed. */
     public Map<HostPort, LinkHealth> health() {
         Map<HostPort, LinkHealth> health = new TreeMap<>();

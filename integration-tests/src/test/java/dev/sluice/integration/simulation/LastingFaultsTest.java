@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** B.35: liveness. A fault outside a healthy majority stays, and reads, writes, a load and an app checkpoint must still finish. */
@@ -121,6 +122,8 @@ final class LastingFaultsTest {
 
     @ParameterizedTest
     @MethodSource("harmless")
+    // With this seed, the followers end their rounds of probes just after the leader has asked them.
+    @CsvSource("SHORT_OUTAGE, 104199176")
     void nobodyIsEvicted(Harmless fault, long seed) {
         ThreeMachines three = new ThreeMachines(seed);
         SimulatedNode node = three.machine((int) (seed % 2));

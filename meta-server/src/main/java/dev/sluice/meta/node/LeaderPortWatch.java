@@ -118,8 +118,9 @@ public final class LeaderPortWatch {
     private Probe testify(HostPort leader, Probe request) {
         // An older leader does not describe its end.
         boolean isSeenByLeader = !request.isSetFailed() || request.isFailed();
-        // Separate pauses must not add up to one long outage.
-        boolean isOneOutage = isBroken(leader) && (!hasBlamed || silentSinceAsked.contains(leader));
+        // An outage ends with the first answer, and separate pauses must not add up to a long one.
+        boolean isOneOutage =
+                isBroken(leader) && !probes.hasAnswered(leader) && (!hasBlamed || silentSinceAsked.contains(leader));
         boolean isPortBlocked = isOneOutage && !isSeenByLeader;
         Probe answer = new Probe();
         reached.keySet().stream()
