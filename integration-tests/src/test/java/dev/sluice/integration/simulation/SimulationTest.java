@@ -47,6 +47,13 @@ final class SimulationTest {
         runSeeds(SHORT_SEEDS);
     }
 
+    /** With this seed, a primary that its clone has replaced reconnects, and must set its replica aside. */
+    @Test
+    @Tag("long")
+    void aPrimaryOfAnEarlierTimelineDoesNotServeUntilItIsSetAside() {
+        assertThat(new Simulation(868548724).run(FAULTY_MS)).isNotEmpty();
+    }
+
     private static void runSeeds(int count) throws InterruptedException {
         Long one = Long.getLong("sluice.seed");
         long first = one == null ? Long.getLong("sluice.seeds.first", 0) : one;

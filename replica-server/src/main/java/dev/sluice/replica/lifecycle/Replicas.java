@@ -341,11 +341,15 @@ public final class Replicas implements ReplicaLookup {
             replica.onDirective(directive);
             return;
         }
+        // The replica keeps its old role until it is closed, and must not serve meanwhile.
+        CompletableFuture<Boolean> closeQueued = new CompletableFuture<>();
+        replica.fence(closeQueued);
         control.execute(() -> {
             if (!closed && replica.equals(table.find(replica.gpid())) && !table.isChanging(replica.gpid())) {
                 services.storage().corruptions().onRemoved(replica.gpid());
                 remover.remove(replica, directive);
             }
+            closeQueued.complete(true);
         });
     }
 
