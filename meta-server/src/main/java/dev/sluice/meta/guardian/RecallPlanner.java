@@ -84,15 +84,25 @@ public final class RecallPlanner {
         if (better.isPresent() && !hasNotRestarted(best)) {
             return ready(better.get(), List.of());
         }
-        // A new primary prepares again only what it has not committed: the rest must be committed on its secondaries
-        // too. A secondary with a shorter log may lack an acknowledged write, and must not succeed the primary.
         return ready(
                 best,
                 holders.stream()
                         .filter(node -> !node.equals(best))
-                        .filter(node -> hasNotRestarted(node)
-                                || (committed(node) >= committed(best) && prepared(node) >= prepared(best)))
+                        .filter(node -> hasNotRestarted(node) || (!hasNotRestarted(best) && hasLogOf(node, best)))
                         .toList());
+    }
+
+    /**
+     * A secondary may succeed the primary at once, so it needs every mutation of the primary. A new primary prepares again only what it has
+     * not committed: the rest must be committed on its secondaries too.
+     */
+    private boolean hasLogOf(HostPort secondary, HostPort primary) {
+        return committed(secondary) >= prepared(primary)
+                || (committed(secondary) >= committed(primary)
+                        && prepared(secondary) >= prepared(primary)
+                        && replica(secondary)
+                                .lastPreparedBallot()
+                                .equals(replica(primary).lastPreparedBallot()));
     }
 
     /** Earlier releases removed every restarted member of a dropped app, so intact copies may be on former members only. */

@@ -62,14 +62,14 @@ class RecallPlannerTest {
     }
 
     @Test
-    void primaryUnawareOfTheDropStays() {
+    void membersUnawareOfTheDropStayWithoutARestartedOne() {
         Clusters cluster = new Clusters()
                 .live(1, 2, 3)
                 .replica(1, Role.PRIMARY, 1, 2)
                 .replica(2, Role.SECONDARY, 1, 9)
-                .onDisk(3, 9, 9);
+                .onDisk(3, 8, 8);
 
-        assertThat(members(cluster)).containsExactly(n(1), n(2), n(3));
+        assertThat(members(cluster)).containsExactly(n(1), n(2));
     }
 
     @Test
@@ -111,6 +111,9 @@ class RecallPlannerTest {
             123         | failed log=9, ok, ok               | 23
             123         | primary committed=5, secondary, ok | 12
             123         | log=9, log=8, log=9                | 13
+            # An earlier ballot may have other mutations at the same decrees.
+            123 | logBallot=2, log=9, logBallot=2       | 13
+            123 | logBallot=2, committed=5, logBallot=2 | same
             # The old primary may still serve.
             123 | silent, ok, ok   | waits for 1
             123 | arriving, ok, ok | waits for 1
@@ -128,7 +131,7 @@ class RecallPlannerTest {
             # Former members
             123 12   | ok, ok, log=9 committed=6      | 3
             123 12   | ok, ok, log=9 committed=5      | same
-            123 12   | primary, ok, log=9 committed=6 | same
+            123 12   | primary, ok, log=9 committed=6 | 1
             123 12 1 | empty, ok, log=9 committed=6   | 3
             123 12 1 | empty, ok, log=9 committed=5   | 2
             123 12 1 | empty, ok, dead                | 2
