@@ -100,11 +100,12 @@ public record EligibleReplicas(ClusterView view, int minReplicaCount) {
                         .orElse(known.commitLimit())));
     }
 
-    /** The healthiest running replica whose latest report says that it is complete. */
+    /** The healthiest running replica whose latest report says that it is complete. A substitute cannot know that. */
     static Optional<HostPort> findCandidate(Partition partition, ClusterView view) {
         Gpid gpid = partition.gpid();
         return candidates(partition)
                 .filter(node -> partition.eligibility() != null
+                        && !partition.substitutes().containsKey(node)
                         && view.isLive(node)
                         && view.findReplica(node, gpid)
                                 .filter(ReplicaView::isComplete)

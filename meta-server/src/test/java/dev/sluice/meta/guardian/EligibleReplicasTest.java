@@ -125,6 +125,16 @@ final class EligibleReplicasTest {
                 .isEqualTo(expected);
     }
 
+    /** Its clone may have acknowledged writes while it was cut off. */
+    @ParameterizedTest
+    @CsvSource({"'complete', same", "'complete, complete', 2"})
+    void aSubstituteIsNeverEligible(String servers, String expected) {
+        MetaState state = history("12 1 eligible=2 substitute=1 suspend");
+
+        assertThat(outcome(state, PrimaryElection.resume(state, List.of(P), servers(state, servers))))
+                .isEqualTo(expected);
+    }
+
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             123 1 eligible=23            | 1 | ok     | 1
