@@ -113,11 +113,11 @@ final class ReplicaTable {
         return change != null;
     }
 
-    /** Defers the replica's last accepted directive, unless another has arrived since the transition began. */
-    void deferIfNoneArrived(Gpid gpid, @Nullable PartitionDirective lastDirective) {
+    /** Defers a directive from before the transition, unless another has arrived since. */
+    void deferIfNoneArrived(Gpid gpid, @Nullable PartitionDirective earlier) {
         Change change = changes.get(gpid);
-        if (change != null && lastDirective != null && !change.receivedDirective) {
-            change.recordDirective(lastDirective);
+        if (change != null && earlier != null && !change.receivedDirective) {
+            change.recordDirective(earlier);
         }
     }
 

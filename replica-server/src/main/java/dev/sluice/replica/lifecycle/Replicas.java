@@ -345,7 +345,9 @@ public final class Replicas implements ReplicaLookup {
         CompletableFuture<Boolean> closeQueued = new CompletableFuture<>();
         replica.fence(closeQueued);
         control.execute(() -> {
-            if (!closed && replica.equals(table.find(replica.gpid())) && !table.isChanging(replica.gpid())) {
+            if (table.isChanging(replica.gpid())) {
+                table.deferIfNoneArrived(replica.gpid(), directive);
+            } else if (!closed && replica.equals(table.find(replica.gpid()))) {
                 services.storage().corruptions().onRemoved(replica.gpid());
                 remover.remove(replica, directive);
             }

@@ -8,6 +8,7 @@ import dev.sluice.bulkload.transfer.TransferSlots;
 import dev.sluice.bulkload.transfer.TransferThrottle;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
+import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.file.DiskSpaceReservations;
 import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.testing.CrashableFileSystem;
@@ -51,6 +52,7 @@ import dev.sluice.wire.internal.BeatReply;
 import dev.sluice.wire.internal.PartitionDirective;
 import dev.sluice.wire.internal.ReplicaReport;
 import dev.sluice.wire.internal.ReplicaRole;
+import dev.sluice.wire.internal.WireTimeline;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -219,6 +221,20 @@ public final class ReplicasTest {
         replicas.onDirective(directive(4).setGiveUp(true));
         time.runDue();
         assertThat(removed).containsExactly(GPID);
+    }
+
+    @Test
+    void aPrimaryOfAnEarlierTimelineIsSetAsideAfterAnotherTransition() throws IOException {
+        OneNode node = new OneNode(OneNode.DISK1);
+        node.sendDirective(GPID, 3, SELF, List.of());
+        node.put(GPID, StoredKey.of(new byte[1], new byte[0]), new byte[1]);
+
+        node.replicas.onDirective(
+                directive(4).setLearners(List.of(Wire.address(SELF))).setTimeline(new WireTimeline(7, -1, 0, 0, 0)));
+        node.replicas.onDirective(directive(2).setGiveUp(true));
+        node.time.advance(1_000);
+
+        assertThat(node.removed).containsExactly(GPID);
     }
 
     /** B.1: this includes the leftovers of a process that crashed at that moment. */
