@@ -11,6 +11,7 @@ import dev.sluice.replica.storage.StorageServices;
 import dev.sluice.wire.internal.PartitionDirective;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,6 +52,8 @@ final class ReplicaRemover {
             if (timeline >= Timelines.idOf(directive)
                     && isStale(gpid, directive, replica.reporter().ballot())) {
                 control.execute(() -> table.settle(gpid));
+                // A deferred directive may end the replica's role, so it must not serve before that is queued.
+                replica.fence(CompletableFuture.runAsync(() -> {}, control::execute));
                 return;
             }
             replica.close();

@@ -228,10 +228,17 @@ public final class ReplicasTest {
         OneNode node = new OneNode(OneNode.DISK1);
         node.sendDirective(GPID, 3, SELF, List.of());
         node.put(GPID, StoredKey.of(new byte[1], new byte[0]), new byte[1]);
+        Replica former = node.replica(GPID);
+        assertThat(former.view().serving()).isTrue();
 
         node.replicas.onDirective(
                 directive(4).setLearners(List.of(Wire.address(SELF))).setTimeline(new WireTimeline(7, -1, 0, 0, 0)));
+        node.time.step();
         node.replicas.onDirective(directive(2).setGiveUp(true));
+        while (node.time.nextAtMs() <= node.time.nowMs()) {
+            node.time.step();
+            assertThat(former.view().serving()).isFalse();
+        }
         node.time.advance(1_000);
 
         assertThat(node.removed).containsExactly(GPID);
