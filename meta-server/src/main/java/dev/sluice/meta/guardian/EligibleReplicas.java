@@ -85,6 +85,7 @@ public record EligibleReplicas(ClusterView view, int minReplicaCount) {
         }
         List<HostPort> replicas = candidates(before)
                 .filter(node -> !next.configuration().hasMember(node) && view.liveness(node) != NodeLiveness.ARRIVING)
+                .filter(node -> !before.substitutes().containsKey(node))
                 .toList();
         Eligibility known = before.eligibility();
         if (known == null) {

@@ -35,6 +35,8 @@ final class EligibleReplicasTest {
             123               | 1 | 2 | ok, arriving, ok | 3
             12                | 1 | 2 | ok, arriving     | no limit
             123 1 eligible=23 | 1 | 2 | ok, ok, arriving | 2
+            # A substitute may lack the writes of its clone.
+            12 1 eligible=2 substitute=1 suspend | 2 | 2 | ok, ok | ''
             # Other histories
             123 1 eligible=23 | 2 timeline=7 | 2 | dead, ok, ok | no limit
             format=13 123     | 1            | 2 | ok, ok, ok   | no limit
