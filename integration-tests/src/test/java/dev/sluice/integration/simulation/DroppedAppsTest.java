@@ -5,6 +5,7 @@ import dev.sluice.testing.Effort;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -79,6 +80,32 @@ final class DroppedAppsTest {
             scenario.start(unlucky.get(1));
         }
 
+        scenario.requireEverywhere("row");
+    }
+
+    @ParameterizedTest
+    @MethodSource("fewSeeds")
+    void aServerThatHangsJustBeforeTheDropIsNotNeeded(long seed) {
+        Scenario scenario = new Scenario(seed);
+        scenario.put("row", StoredValue.NEVER);
+        SimulatedNode hung = scenario.cluster.nodes().get(0);
+        if (seed % 2 == 0) {
+            Objects.requireNonNull(hung.machine().process()).pause();
+        } else {
+            hung.machine().speed().hang(true);
+        }
+        scenario.drop(DAY_SECONDS);
+        scenario.run(1_000);
+
+        scenario.recall();
+
+        scenario.await(
+                "primaries on the other servers",
+                () -> scenario.cluster.state().partitionsOf(Scenario.APP_ID).stream()
+                        .noneMatch(partition -> partition.dependsOn(hung.address())));
+        hung.kill();
+        hung.machine().speed().recover();
+        scenario.start(hung);
         scenario.requireEverywhere("row");
     }
 

@@ -123,7 +123,7 @@ final class AppCommands {
             if (outcome instanceof RecallPlanner.Undecided undecided) {
                 return Decision.reply(refuseRecall(ErrorCode.ERR_SERVICE_NOT_ACTIVE)
                         .setHintMessage("waiting for " + undecided.server() + " to report its copy of partition "
-                                + partition.gpid() + ": try again"));
+                                + partition.gpid() + ": try again, or stop that server if it hangs"));
             }
             if (outcome instanceof RecallPlanner.Blocked blocked) {
                 return Decision.reply(refuseRecall(ErrorCode.ERR_INVALID_STATE)

@@ -32,7 +32,7 @@ public final class RecallPlanner {
     /** No running copy is known to be complete: the partition returns and waits for an {@link PrimaryElection}. */
     public record Suspended(Suspension suspension) implements Outcome {}
 
-    /** The server is silent or registering. It is alive or dead within a grace period, and the recall can be decided then. */
+    /** The server is silent, registering, or late to report the drop. The recall can be decided once it has reported or died. */
     public record Undecided(HostPort server) implements Outcome {}
 
     /** No running member has a copy, and this dead server may have the most complete one. */
@@ -73,6 +73,14 @@ public final class RecallPlanner {
                 .findFirst()
                 .or(() -> ReplicaRanking.mostComplete(holders, partition.gpid(), view))
                 .orElseThrow();
+        // Only stopped copies report their final decrees, so they are compared with each other.
+        List<HostPort> stopped =
+                holders.stream().filter(node -> !hasNotRestarted(node)).toList();
+        if (hasNotRestarted(best) && !stopped.isEmpty() && stopped.size() < ENOUGH_COPIES) {
+            return new Undecided(best);
+        }
+        HostPort complete =
+                ReplicaRanking.mostComplete(stopped, partition.gpid(), view).orElse(best);
         long away = now.members().stream().filter(this::isAway).count();
         if (!hasNotRestarted(best)
                 && away > 0
@@ -88,7 +96,7 @@ public final class RecallPlanner {
                 best,
                 holders.stream()
                         .filter(node -> !node.equals(best))
-                        .filter(node -> hasNotRestarted(node) || (!hasNotRestarted(best) && hasLogOf(node, best)))
+                        .filter(node -> hasNotRestarted(node) || hasLogOf(node, complete))
                         .toList());
     }
 

@@ -62,14 +62,14 @@ class RecallPlannerTest {
     }
 
     @Test
-    void membersUnawareOfTheDropStayWithoutARestartedOne() {
+    void membersUnawareOfTheDropAreAwaitedUnlessTwoCopiesHaveStopped() {
         Clusters cluster = new Clusters()
                 .live(1, 2, 3)
                 .replica(1, Role.PRIMARY, 1, 2)
                 .replica(2, Role.SECONDARY, 1, 9)
                 .onDisk(3, 8, 8);
 
-        assertThat(members(cluster)).containsExactly(n(1), n(2));
+        assertThat(recall(cluster)).isEqualTo(new RecallPlanner.Undecided(n(1)));
     }
 
     @Test
@@ -109,11 +109,16 @@ class RecallPlannerTest {
     @CsvSource(delimiter = '|', textBlock = """
             123 suspend | ok, log=9, ok                      | same
             123         | failed log=9, ok, ok               | 23
-            123         | primary committed=5, secondary, ok | 12
             123         | log=9, log=8, log=9                | 13
             # An earlier ballot may have other mutations at the same decrees.
             123 | logBallot=2, log=9, logBallot=2       | 13
             123 | logBallot=2, committed=5, logBallot=2 | same
+            # Members that have not yet seen the drop
+            123 | primary committed=5, secondary, secondary | same
+            123 | primary committed=5, secondary, ok        | waits for 1
+            123 | primary, ok, ok                           | same
+            123 | primary, ok, log=9                        | 13
+            123 | ok, ok, secondary                         | 312
             # The old primary may still serve.
             123 | silent, ok, ok   | waits for 1
             123 | arriving, ok, ok | waits for 1
@@ -131,7 +136,7 @@ class RecallPlannerTest {
             # Former members
             123 12   | ok, ok, log=9 committed=6      | 3
             123 12   | ok, ok, log=9 committed=5      | same
-            123 12   | primary, ok, log=9 committed=6 | 1
+            123 12   | primary, secondary, log=9 committed=6 | same
             123 12 1 | empty, ok, log=9 committed=6   | 3
             123 12 1 | empty, ok, log=9 committed=5   | 2
             123 12 1 | empty, ok, dead                | 2
