@@ -98,6 +98,21 @@ final class ThreeMachines {
         }
     }
 
+    /** Like {@link #flap}, but TCP resends every message, and the links to the other machines return at different moments. */
+    void flapWithoutLoss(SimulatedNode machine) {
+        for (SimulatedNode other : others(machine)) {
+            long downMs = FLAP_MS + chance.between(0, 1_000);
+            Defect outage = new Defect(Integer.MAX_VALUE, 0, cluster.world().nowMs() + downMs);
+            between(machine, List.of(other), (from, to) -> cluster.network().degrade(from, to, outage));
+            // The simulated journal ignores defects.
+            HostPort near = metaOf(machine).address();
+            HostPort far = metaOf(other).address();
+            cluster.network().block(near, far);
+            cluster.world().time().schedule(downMs, () -> cluster.network().unblock(near, far));
+        }
+        cluster.world().time().schedule(2 * FLAP_MS, () -> flapWithoutLoss(machine));
+    }
+
     /** Writes 2 KB to each partition, and returns whether all acknowledge that within 150 ms. */
     boolean acceptsWrites() {
         int[] answers = {0};

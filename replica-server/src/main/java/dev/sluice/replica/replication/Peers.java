@@ -16,6 +16,9 @@ final class Peers {
 
     private final Map<HostPort, Peer> byNode = new TreeMap<>();
 
+    /** Links resume at different moments after an outage, so the usual wait starts again once enough members answer. */
+    private long sparesUntilMs = Long.MIN_VALUE;
+
     Collection<Peer> all() {
         return byNode.values();
     }
@@ -119,11 +122,14 @@ final class Peers {
             answering +=
                     peer.isMember() && !peer.isUnreachable() && peer.timeout().silentMs() < silenceMsMax / 2 ? 1 : 0;
         }
-        boolean areNeeded = isServing && answering < sender.configuration().minReplicaCount();
+        if (answering < sender.configuration().minReplicaCount()) {
+            sparesUntilMs = nowMs + silenceMsMax;
+        }
+        boolean spares = isServing && nowMs < sparesUntilMs;
         boolean isNews = false;
         for (Peer peer : byNode.values()) {
             boolean isSpared =
-                    areNeeded && peer.isMember() && peer.timeout().silentMs() < NEEDED_WAIT_TIMES * silenceMsMax;
+                    spares && peer.isMember() && peer.timeout().silentMs() < NEEDED_WAIT_TIMES * silenceMsMax;
             if (peer.timeout().hasExpired() && !isSpared) {
                 isNews |= peer.askToRemove();
             }

@@ -43,16 +43,19 @@ final class NeededMembersTest extends ScriptedGroup {
         assertThat(first.reply).isEqualTo(ErrorCode.ERR_OK);
     }
 
-    @Test
-    void oneLeavesAsSoonAsTheOtherAnswers() {
+    @ParameterizedTest
+    @CsvSource({"5000, 4000", "10000, 2000"})
+    void oneGetsTheUsualWaitAgainWhenTheOtherAnswers(long bothSilentMs, long afterMs) {
         a.to(b).hold();
         a.to(c).hold();
         a.write("x");
-        pass(5_000);
+        pass(bothSilentMs);
 
         a.to(b).release();
-        pass(100);
 
+        pass(afterMs - 100);
+        assertThat(a.reported.unreachable()).isEmpty();
+        pass(100);
         assertThat(a.reported.unreachable()).containsExactly(c.address);
     }
 
