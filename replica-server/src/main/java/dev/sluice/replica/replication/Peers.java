@@ -16,7 +16,7 @@ final class Peers {
 
     private final Map<HostPort, Peer> byNode = new TreeMap<>();
 
-    /** Links resume at different moments after an outage, so the usual wait starts again once enough members answer. */
+    /** Links return at different moments, so the usual wait starts again when an outage ends. A promotion ends no outage. */
     private long sparesUntilMs = Long.MIN_VALUE;
 
     Collection<Peer> all() {
@@ -50,6 +50,7 @@ final class Peers {
                 byNode.put(member, Peer.member(member, committed + 1));
             } else if (!known.isMember()) {
                 byNode.put(member, known.promoted());
+                sparesUntilMs = Long.MIN_VALUE;
             }
         }
         byNode.values()
@@ -111,7 +112,7 @@ final class Peers {
 
     /**
      * Advances the timeouts, and returns true if another peer should leave. Members that the minimum needs get more time, because the fault
-     * may be the primary's, and no write could commit without them either. While a primary takes or hands over, they would block reads too.
+     * may be the primary's. While a primary takes or hands over, they would block reads too.
      */
     boolean checkTimeouts(Peer.Sender sender, boolean isServing, long nowMs) {
         long silenceMsMax = sender.limits().silenceMsMax();

@@ -60,6 +60,19 @@ final class NeededMembersTest extends ScriptedGroup {
     }
 
     @Test
+    void oneLeavesAsSoonAsALearnerHasTakenItsPlace() {
+        ballot(2, a, b).learner(d).tell(a, b, d);
+        a.to(b).hold();
+        a.write("x");
+        pass(5_000);
+
+        ballot(3, a, b, d).tell(a, d);
+        pass(100);
+
+        assertThat(a.reported.unreachable()).containsExactly(b.address);
+    }
+
+    @Test
     void aNewPrimaryDoesNotKeepItsReadersWaitingForThem() {
         b.to(c).hold();
         ballot(2, b, c).tell(b);
