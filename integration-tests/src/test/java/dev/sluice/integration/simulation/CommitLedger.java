@@ -87,6 +87,13 @@ final class CommitLedger {
         return true;
     }
 
+    /** The number of decrees that write rows, unlike a mark that starts a history. */
+    long countWrites(Gpid gpid) {
+        return committed(gpid).values().stream()
+                .filter(entry -> !entry.rows().isEmpty())
+                .count();
+    }
+
     private NavigableMap<Long, Entry> committed(Gpid gpid) {
         Committed committed = partitions.get(gpid);
         return committed == null ? new TreeMap<>() : committed.entries();

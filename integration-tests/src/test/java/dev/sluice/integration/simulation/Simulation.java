@@ -217,7 +217,11 @@ final class Simulation {
                 .findFirst()
                 .orElseThrow();
         full.machine().nearlyFillDisk(SimulatedNode.AVAILABLE_PERCENT_MIN);
-        cluster.world().runUntil(cluster.world().nowMs() + HEARD_MS_MAX);
+        long heardAtMs = cluster.world().nowMs() + HEARD_MS_MAX;
+        cluster.world().runUntil(heardAtMs - 100);
+        // A primary hears of a secondary's disk in the answer to a write.
+        workload.putEveryText();
+        cluster.world().runUntil(heardAtMs);
         Map<Configuration, Long> before = writtenWith(full);
         cluster.world().runUntil(cluster.world().nowMs() + FULL_MS);
         if (before.size() != PARTITIONS || !writtenWith(full).equals(before)) {
@@ -227,12 +231,12 @@ final class Simulation {
         return end(ROOM_MS_MAX);
     }
 
-    /** Returns the last decree of each partition that the node is a member of. */
+    /** Returns the number of writes of each partition that the node is a member of. */
     private Map<Configuration, Long> writtenWith(SimulatedNode node) {
         return cluster.state().partitions().stream()
                 .map(Partition::configuration)
                 .filter(configuration -> configuration.hasMember(node.address()))
-                .collect(Collectors.toMap(each -> each, each -> cluster.ledger().lastDecree(each.gpid())));
+                .collect(Collectors.toMap(each -> each, each -> cluster.ledger().countWrites(each.gpid())));
     }
 
     private Map<String, String> envs() {

@@ -43,6 +43,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
@@ -153,6 +154,21 @@ final class Workload {
                 put(visitor, chance.nextInt(TEXTS), server, "v" + ++values);
             });
         }
+    }
+
+    /** Puts every text once, so that no partition stays idle by chance. */
+    void putEveryText() {
+        process.run(() -> {
+            for (int number = 0; number < TEXTS; number++) {
+                Client visitor = new Client("visitor", 0);
+                visitor.isVisitor = true;
+                HostPort primary = cluster.state()
+                        .requirePartition(gpid(key(number)))
+                        .configuration()
+                        .primary();
+                put(visitor, number, Objects.requireNonNull(primary), "v" + ++values);
+            }
+        });
     }
 
     private void next(Client client) {
