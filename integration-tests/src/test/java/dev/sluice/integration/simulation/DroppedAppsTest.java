@@ -1,6 +1,9 @@
 package dev.sluice.integration.simulation;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.sluice.common.data.StoredValue;
+import dev.sluice.meta.state.Partition;
 import dev.sluice.testing.Effort;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -104,6 +107,33 @@ final class DroppedAppsTest {
                 () -> scenario.cluster.state().partitionsOf(Scenario.APP_ID).stream()
                         .noneMatch(partition -> partition.dependsOn(hung.address())));
         hung.kill();
+        hung.machine().speed().recover();
+        scenario.start(hung);
+        scenario.requireEverywhere("row");
+    }
+
+    @ParameterizedTest
+    @MethodSource("fewSeeds")
+    void stoppingTheHungServerOfTwoCopiesLetsTheRecallProceed(long seed) {
+        Scenario scenario = new Scenario(seed, 1);
+        scenario.put("row", StoredValue.NEVER);
+        Partition partition =
+                scenario.cluster.state().partitionsOf(Scenario.APP_ID).get(0);
+        List<SimulatedNode> members = new ArrayList<>(scenario.cluster.nodes());
+        members.removeIf(node -> !partition.configuration().hasMember(node.address()));
+        Collections.rotate(members, (int) seed);
+        SimulatedNode hung = members.get(0);
+        SimulatedNode lost = members.get(1);
+        hung.machine().speed().hang(true);
+        scenario.drop(DAY_SECONDS);
+        lost.loseDisk();
+        scenario.start(lost);
+        scenario.run(1_000);
+        assertThat(scenario.tryRecall()).contains(hung.address().toString(), "stop that server");
+
+        hung.kill();
+        scenario.recall();
+
         hung.machine().speed().recover();
         scenario.start(hung);
         scenario.requireEverywhere("row");

@@ -103,6 +103,21 @@ final class Scenario {
         assertThat(ask(AdminRpcs.RECALL_APP, request, reply -> reply.getErr())).isEqualTo("ERR_OK");
     }
 
+    /** Requests a recall, and returns the hint of the reply instead of retrying. */
+    String tryRecall() {
+        RecallAppRequest request = new RecallAppRequest().setAppId(APP_ID).setNewAppName("");
+        String[] hint = {""};
+        ask(heard -> administrator.ask(
+                AdminRpcs.RECALL_APP,
+                request,
+                reply -> {
+                    hint[0] = String.valueOf(reply.getHintMessage());
+                    return reply.getErr();
+                },
+                error -> heard.accept("answered")));
+        return hint[0];
+    }
+
     /** The members of the partition that have the row. */
     List<HostPort> holders(Gpid gpid, String key) {
         return cluster.state().requirePartition(gpid).configuration().members().stream()
