@@ -42,17 +42,17 @@ final class ProgramTest {
             Readiness.await(client, 1, PATIENCE_MS);
             assertThat(Readiness.awaitNewestFormat(client, PATIENCE_MS, () -> {}))
                     .isEmpty();
-            Path program = compile(Releases.ofFormat(release.format()), libraries);
+            Path program = compile(release, libraries);
             String meta = layout.metaServers().get(0).toString();
             run(program, libraries, meta, "with_its_classes");
             run(program, Releases.classPath(), meta, "with_ours");
             assertThat(client.admin().app("with_ours").getPartitionCount()).isEqualTo(2);
-            compile(Releases.ofFormat(release.format()), Releases.classPath());
+            compile(release, Releases.classPath());
         }
     }
 
-    private Path compile(Path release, List<Path> libraries) throws Exception {
-        Path classes = Files.createDirectories(directory.resolve("classes-" + release.getFileName()));
+    private Path compile(Release release, List<Path> libraries) throws Exception {
+        Path classes = Files.createDirectories(directory.resolve("classes-" + release));
         int code = ToolProvider.getSystemJavaCompiler()
                 .run(
                         null,
@@ -63,7 +63,7 @@ final class ProgramTest {
                         classes.toString(),
                         "-cp",
                         Releases.joined(libraries),
-                        release.resolve("Program.java").toString());
+                        release.program().toString());
         assertThat(code).isZero();
         return classes;
     }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import dev.sluice.testing.Effort;
 import java.io.IOException;
+import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -23,7 +24,8 @@ public enum Release {
     V0_7_0("be15a3b21bee549727bb4d4a91942303382b35bb", 11),
     V0_8_0("5158dde425d3dbdc85ea87ee0450a19a714a836b", 12),
     V0_9_0("6b81f74c92ca52e64a80befd3c6c8374e12dba0c", 13),
-    V0_10_0("8be6708f1d44f270ace74fb9b10a48d703fa50fa", 14);
+    V0_10_0("8be6708f1d44f270ace74fb9b10a48d703fa50fa", 14),
+    V0_11_0("73faf1b43621d7d229115e58a681b5c6be96909a", 14);
 
     private static final int EXIT_NO_HISTORY = 3;
     private static final long BUILD_MINUTES_MAX = 20;
@@ -63,6 +65,12 @@ public enum Release {
     /** The newest format version that the release reads. */
     public int format() {
         return format;
+    }
+
+    /** A program that uses what the release added. Only the first release of a format has it directly beside the data. */
+    Path program() throws URISyntaxException {
+        boolean isFirst = Stream.of(values()).noneMatch(other -> other.format == format && other.compareTo(this) < 0);
+        return Releases.ofFormat(format).resolve(isFirst ? "" : toString()).resolve("Program.java");
     }
 
     public String classPath() throws IOException, InterruptedException {

@@ -43,15 +43,14 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -113,14 +112,15 @@ final class StoredDataTest {
         checkAtItsTime(format, end, Effort.isSoak() ? "all features" : "own features");
     }
 
-    static Set<Release> releasesWithMetaBackups() {
-        return EnumSet.range(Effort.isSoak() ? Release.V0_4_0 : Release.newest(), Release.newest());
+    static IntStream formatsWithMetaBackups() {
+        int newest = Release.newest().format();
+        return IntStream.rangeClosed(Effort.isSoak() ? Release.V0_4_0.format() : newest, newest);
     }
 
-    @ParameterizedTest
-    @MethodSource("releasesWithMetaBackups")
-    void aStoredMetaBackupAndStoredReplicasRebuildTheMetaState(Release release) throws Exception {
-        checkAtItsTime(release.format(), "stopped", "recover");
+    @ParameterizedTest(name = "format {0}")
+    @MethodSource("formatsWithMetaBackups")
+    void aStoredMetaBackupAndStoredReplicasRebuildTheMetaState(int format) throws Exception {
+        checkAtItsTime(format, "stopped", "recover");
     }
 
     private void checkAtItsTime(int format, String end, String check) throws Exception {
