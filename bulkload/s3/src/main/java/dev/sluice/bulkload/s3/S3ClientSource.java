@@ -9,7 +9,6 @@ import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.http.SdkHttpClient;
-import software.amazon.awssdk.http.apache5.Apache5HttpClient;
 import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.regions.providers.AwsProfileRegionProvider;
@@ -71,8 +70,7 @@ final class S3ClientSource implements AutoCloseable {
     }
 
     private SdkHttpClient buildHttp() {
-        SdkHttpClient apache = Apache5HttpClient.builder()
-                .dnsResolver(new ReachableFirstResolver(lookups, settings.timeoutMs()))
+        SdkHttpClient apache = AddressRoutes.clientBuilder(lookups, settings.timeoutMs())
                 .maxConnections(settings.connectionsMax())
                 .connectionTimeout(Duration.ofMillis(settings.timeoutMs()))
                 // No limit, because StallGuard sets one for each request.

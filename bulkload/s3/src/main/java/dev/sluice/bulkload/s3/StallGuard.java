@@ -26,6 +26,7 @@ import software.amazon.awssdk.http.SdkHttpClient;
 /**
  * An HTTP client that aborts a request once it has transferred nothing for the timeout, or its thread is interrupted. The SDK's own
  * timeouts do not fit: the attempt timeout also ends a request that is making progress, and the socket timeout does not cover writes.
+ * It also reports the outcome of each request to {@link HostAddresses}.
  */
 final class StallGuard implements SdkHttpClient {
     private static final Logger LOG = LoggerFactory.getLogger(StallGuard.class);
@@ -89,7 +90,7 @@ final class StallGuard implements SdkHttpClient {
     }
 
     /** An operation that blocks on the network. */
-    private interface Blocking<T> {
+    interface Blocking<T> {
         T run() throws IOException;
     }
 
@@ -101,6 +102,8 @@ final class StallGuard implements SdkHttpClient {
         private volatile long progressNanos;
         private volatile @Nullable Thread waiter;
         private volatile boolean isStalled;
+        private volatile boolean isAborted;
+        private volatile HostAddresses.@Nullable Address address;
 
         Exchange(HttpExecuteRequest original, long limitMs) {
             this.limitMs = limitMs;
@@ -115,17 +118,50 @@ final class StallGuard implements SdkHttpClient {
         @Override
         public HttpExecuteResponse call() throws IOException {
             HttpExecuteResponse response = send();
+            reportStatus(response.httpResponse().statusCode());
             return HttpExecuteResponse.builder()
                     .response(response.httpResponse())
                     .responseBody(response.responseBody()
-                            .map(body -> AbortableInputStream.create(new ReceivedBody(body), body))
+                            .map(body -> AbortableInputStream.create(new ReceivedBody(body), () -> {
+                                isAborted = true;
+                                body.abort();
+                            }))
                             .orElse(null))
                     .build();
         }
 
         @Override
         public void abort() {
+            isAborted = true;
             request.abort();
+        }
+
+        private void reportStatus(int status) {
+            HostAddresses.Address used = address;
+            if (used == null) {
+                return;
+            }
+            if (status == 408 || status == 429 || (status >= 500 && status != 501)) {
+                used.failed("HTTP " + status);
+            } else {
+                used.succeeded();
+            }
+        }
+
+        private void reportFailure(Exception e) {
+            HostAddresses.Address used = address;
+            if (used == null) {
+                return;
+            }
+            if (isAborted && !isStalled) {
+                used.canceled(silentMs());
+            } else if (!(e instanceof ConnectionRequestTimeoutException)) {
+                used.failed(e.toString());
+            }
+        }
+
+        private long silentMs() {
+            return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - progressNanos);
         }
 
         /** Waits for a free connection for as long as the others make progress. */
@@ -133,7 +169,7 @@ final class StallGuard implements SdkHttpClient {
             while (true) {
                 long before = transfers.sum();
                 try {
-                    return watch(request::call);
+                    return watch(() -> AddressRoutes.reportingTo(chosen -> address = chosen, request::call));
                 } catch (ConnectionRequestTimeoutException e) {
                     if (transfers.sum() == before) {
                         throw e;
@@ -152,9 +188,11 @@ final class StallGuard implements SdkHttpClient {
                 transfers.increment();
                 return result;
             } catch (IOException e) {
+                reportFailure(e);
                 throw isStalled ? new StalledException(limitMs, e) : e;
             } catch (IllegalStateException e) {
                 // Apache's client throws this if it is aborted while it acquires or opens a connection.
+                reportFailure(e);
                 if (isStalled) {
                     throw new StalledException(limitMs, new IOException(e));
                 }
@@ -170,7 +208,7 @@ final class StallGuard implements SdkHttpClient {
             if (thread == null) {
                 return;
             }
-            if (TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - progressNanos) >= limitMs) {
+            if (silentMs() >= limitMs) {
                 isStalled = true;
             }
             if (isStalled || thread.isInterrupted()) {

@@ -403,19 +403,25 @@ class S3BlockStoreFaultTest {
     @Test
     void aDnsOutageIsTransient() throws Exception {
         reopenWithResolver();
-        answer = exchange -> {
-            exchange.getResponseHeaders().add("Connection", "close");
-            respond(exchange, 200, "0123456789");
-        };
-        failure(Kind.TRANSIENT, () -> read("file", 0, 10));
         resolves = true;
-        assertThat(read("file", 0, 10)).hasSize(10);
+        assertThat(failure(Kind.TRANSIENT, () -> read("file", 0, 10))).hasMessageContaining("HTTP 500");
+        answer = exchange -> respond(exchange, 200, "0123456789");
         resolves = false;
-        failure(Kind.TRANSIENT, () -> read("file", 0, 10));
 
         assertThat(failure(Kind.TRANSIENT, () -> read("file", 0, 10)))
                 .hasMessageContaining("the name resolved earlier");
         resolves = true;
+        assertThat(read("file", 0, 10)).hasSize(10);
+    }
+
+    @Test
+    void anAddressThatHasJustAnsweredOutlastsADnsOutage() throws Exception {
+        reopenWithResolver();
+        answer = exchange -> respond(exchange, requests.size() == 2 ? 500 : 200, "0123456789");
+        resolves = true;
+        assertThat(read("file", 0, 10)).hasSize(10);
+        resolves = false;
+
         assertThat(read("file", 0, 10)).hasSize(10);
     }
 

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.security.KeyStore;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -94,7 +95,7 @@ final class S3CertificatesTest {
     private BlockStore openAtServerOfKeysSigned(String... validity) throws Exception {
         newKeys();
         keytool("server", "-certreq", "-file", file("request"));
-        List<String> sign = new ArrayList<>(List.of("-gencert", "-rfc", "-ext", "san=ip:127.0.0.1"));
+        List<String> sign = new ArrayList<>(List.of("-gencert", "-rfc", "-ext", "san=dns:store.test"));
         sign.addAll(List.of("-infile", file("request"), "-outfile", file("server.pem")));
         sign.addAll(List.of(validity));
         keytool("authority", sign.toArray(String[]::new));
@@ -107,7 +108,7 @@ final class S3CertificatesTest {
     }
 
     private void newKeys() throws Exception {
-        keytool("server", "-genkeypair", "-keyalg", "EC", "-dname", "CN=server", "-ext", "san=ip:127.0.0.1");
+        keytool("server", "-genkeypair", "-keyalg", "EC", "-dname", "CN=server", "-ext", "san=dns:store.test");
     }
 
     /** Starts an HTTPS server with the generated keys and opens a store on it. */
@@ -128,9 +129,11 @@ final class S3CertificatesTest {
                         + S3Server.SECRET_ACCESS_KEY + "\n");
         List<String> args = List.of(
                 "bucket=sets",
-                "endpoint=https://127.0.0.1:" + started.getAddress().getPort(),
+                "endpoint=https://store.test:" + started.getAddress().getPort(),
                 "credentials_file=" + credentials);
-        return new S3BlockStoreType().open(new BlockService("secure", S3BlockStoreType.NAME, args));
+        return new S3BlockStore(
+                S3Settings.of(new BlockService("secure", S3BlockStoreType.NAME, args), Optional.empty()),
+                new HostLookups(host -> new InetAddress[] {InetAddress.getLoopbackAddress()}));
     }
 
     private SSLContext contextOfKeys() throws Exception {
