@@ -23,6 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests an engine whose loaded files have a compression dictionary. */
@@ -91,17 +92,45 @@ final class DictionaryFilesTest {
         }
     }
 
-    /** RocksDB charges that buffer to the block cache, and by default lets it grow to a whole file. */
-    @Test
-    void theSamplesOfADictionaryCannotFillTheCache() throws IOException {
-        load("dictionary", true).close();
+    /** RocksDB charges the buffer of samples to the block cache. Its limit is also at most a file's target size of 64 MiB. */
+    @ParameterizedTest
+    @CsvSource({"1, 2, 1", "48, 3, 8", "512, 3, 64", "512, 16, 16", "65536, 16, 64"})
+    void theSamplesOfAllCompactionsTakeAtMostHalfTheCache(long cacheMib, int threads, long bufferMib)
+            throws IOException {
+        try (RocksEngineFactory sized =
+                new RocksEngineFactory(new EngineOptions(cacheMib << 20, 1 << 20, 1 << 20, threads, 0))) {
+            sized.open(directory, false).close();
+        }
 
-        try (Stream<Path> files = Files.list(directory.resolve("dictionary"))) {
+        try (Stream<Path> files = Files.list(directory)) {
             assertThat(files.filter(file -> file.toString().contains("OPTIONS-"))
                             .max(Path::compareTo)
                             .orElseThrow())
                     .content()
-                    .containsPattern("bottommost_compression_opts=.*max_dict_buffer_bytes=1048576;");
+                    .containsPattern("bottommost_compression_opts=.*max_dict_buffer_bytes=" + (bufferMib << 20) + ";");
+        }
+    }
+
+    @Test
+    void aCompactionSamplesTheSecondKindOfEntityToo() throws IOException {
+        List<String> names =
+                new Random(1).longs(200).mapToObj(Long::toHexString).sorted().toList();
+        SstOptions options = new SstOptions(64 << 20, SstOptions.Compression.LZ4, false);
+        try (RocksEngineFactory sized = new RocksEngineFactory(new EngineOptions(32 << 20, 1 << 20, 1 << 20, 2, 0));
+                Engine engine = sized.open(directory.resolve("engine"), false);
+                SstWriter writer = new SstWriter(number -> directory.resolve(number + ".sst"), options)) {
+            for (int row = 0; row < 2 * ROWS; row++) {
+                fields = row < ROWS ? names.subList(0, 100) : names.subList(100, 200);
+                writer.add(key(row), value(row % ROWS));
+            }
+            engine.writer().publish(1, 1_800_000_000_000L, new Publish(1, LoadMode.REPLACE, 1, ""), writer.finish());
+
+            engine.compaction().compact(EngineCompaction.ANY_LEVEL, true);
+
+            // A row takes 6.7 bytes if the dictionary has only the names of the first kind.
+            assertThat(largestFileBytes(engine) / (2.0 * ROWS))
+                    .as("bytes per row")
+                    .isLessThan(5);
         }
     }
 

@@ -120,7 +120,7 @@ public final class RocksSettings implements AutoCloseable {
                 .setBlockRestartInterval(ROWS_PER_RESTART)
                 .setPartitionFilters(true)
                 .setFilterPolicy(own(new BloomFilter(BLOOM_BITS_PER_KEY)));
-        rows = family(withDictionary(options.blockCacheBytes()))
+        rows = family(withDictionary(options))
                 .setWriteBufferSize(options.writeBufferBytes())
                 // The last level has nine tenths of the rows. Its filters would not fit in the cache.
                 .setOptimizeFiltersForHits(true)
@@ -158,15 +158,18 @@ public final class RocksSettings implements AutoCloseable {
     }
 
     /**
-     * A compaction buffers the blocks from which it samples a dictionary, and charges them to the block cache. By default it buffers a whole
-     * file, which empties a small cache. RocksJava has no setter for that limit.
+     * A compaction samples a dictionary only from the blocks that it buffers, which are the first of a file. It misses kinds of entity that
+     * begin later, so the buffer should be large. But RocksDB charges it to the block cache, so all threads share the half that the write
+     * buffers leave. RocksDB never buffers more than the target size of a file. RocksJava has no setter for the limit.
      */
-    private static ColumnFamilyOptions withDictionary(long cacheBytes) {
+    private static ColumnFamilyOptions withDictionary(EngineOptions engine) {
+        long share = engine.blockCacheBytes() / 2 / engine.backgroundThreads();
+        long bufferBytes = Math.max(1 << 20, Math.min(TARGET_FILE_BYTES, share));
         Properties options = new Properties();
         options.setProperty(
                 "bottommost_compression_opts",
                 "{enabled=true;level=" + LAST_LEVEL_ZSTD_LEVEL + ";max_dict_bytes=" + DICTIONARY_BYTES
-                        + ";max_dict_buffer_bytes=" + Math.max(1 << 20, cacheBytes / 64) + "}");
+                        + ";max_dict_buffer_bytes=" + bufferBytes + "}");
         return Objects.requireNonNull(
                 ColumnFamilyOptions.getColumnFamilyOptionsFromProps(options), () -> "RocksDB refuses " + options);
     }
