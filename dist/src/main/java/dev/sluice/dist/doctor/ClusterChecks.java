@@ -212,11 +212,12 @@ final class ClusterChecks {
                                 + " and run 'rename NEW NAME --replace'"));
             }
             if (state.replicasMax() > 0 && state.replicas() >= state.replicasMax()) {
-                findings.add(Finding.problem(
-                        "replicas of " + server,
-                        "the server is full: it has " + state.replicas() + " replicas, and its open file limit allows "
-                                + state.replicasMax(),
-                        "raise that limit ('ulimit -n', LimitNOFILE=) and restart the server, or add servers"));
+                findings.add(
+                        Finding.problem(
+                                "replicas of " + server,
+                                "the server is full: it has " + state.replicas()
+                                        + " replicas, and its open file limit allows " + state.replicasMax(),
+                                "raise that limit (LimitNOFILE= in systemd, or nofile in /etc/security/limits.conf) and restart the server, or add servers"));
             }
         });
         if (findings.size() == 1 && findings.get(0).isFine()) {

@@ -17,14 +17,16 @@ final class MachineChecks {
         return Finding.fine("java", version + " in " + home);
     }
 
+    /** The JVM has already raised its soft limit to the hard limit, which only root can raise. */
     static Finding openFiles(FileDescriptorBudget limit) {
         return limit.replicasMax() >= REPLICAS_WANTED
                 ? Finding.fine("open files", limit.toString())
                 : Finding.problem(
                         "open files",
                         limit.toString(),
-                        "raise the limit to 524288 for the user that starts the server: 'ulimit -n 524288', or LimitNOFILE= in"
-                                + " the systemd unit");
+                        "as root, set LimitNOFILE=524288 in the systemd unit, or add the line '"
+                                + System.getProperty("user.name")
+                                + " - nofile 524288' to /etc/security/limits.conf, which applies from the next login");
     }
 
     /** Loads the native libraries that have no fallback in Java. */

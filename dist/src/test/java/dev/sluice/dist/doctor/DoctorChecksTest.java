@@ -41,7 +41,7 @@ class DoctorChecksTest {
                 .isTrue();
         assertThat(MachineChecks.openFiles(new FileDescriptorBudget(1024, () -> 0))
                         .advice())
-                .contains("ulimit -n", "LimitNOFILE");
+                .contains("as root", "LimitNOFILE=524288", " - nofile 524288' to /etc/security/limits.conf");
     }
 
     @Test

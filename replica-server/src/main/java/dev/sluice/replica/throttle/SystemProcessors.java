@@ -42,9 +42,15 @@ public final class SystemProcessors implements Processors {
         LoadThreads.setYielding(false);
         if (!canRaisePriority) {
             LOG.info(
-                    "Load threads keep normal priority, because this process could not raise it again; to lower it beside clients,"
-                            + " set LimitNICE=20 in the systemd unit, or run ulimit -e 20");
+                    "Load threads keep normal priority, because this process could not raise it again; to lower it beside clients, {}",
+                    niceLimitAdvice(System.getProperty("user.name")));
         }
+    }
+
+    /** Only root can raise the hard limit, which is 0 by default. In limits.conf, the value is the nice level itself. */
+    static String niceLimitAdvice(String user) {
+        return "root must set LimitNICE=20 in the systemd unit, or add the line '" + user
+                + " - nice 0' to /etc/security/limits.conf, which applies from the next login";
     }
 
     /** Linux lets a thread return to nice 0 with the capability CAP_SYS_NICE, or with a nice limit of 20. */

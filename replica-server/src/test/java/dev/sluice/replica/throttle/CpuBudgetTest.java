@@ -257,6 +257,13 @@ class CpuBudgetTest {
                 .isEqualTo(can);
     }
 
+    @Test
+    void theAdviceOnTheNiceLimitWorksForAnOrdinaryUser() {
+        assertThat(SystemProcessors.niceLimitAdvice("ada"))
+                .contains("root must", "LimitNICE=20", "'ada - nice 0' to /etc/security/limits.conf")
+                .doesNotContain("ulimit");
+    }
+
     /** By default, its clients wait for CPUs. */
     private static final class Server implements Processors {
         private static final long MEASURED_MS = 4_000;
