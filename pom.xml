@@ -190,6 +190,8 @@
             <systemPropertyVariables>
               <!-- Two test JVMs would otherwise overwrite each other's files. -->
               <jqwik.database>.jqwik-database-${surefire.forkNumber}</jqwik.database>
+              <!-- A rare failure may not happen again, so the servers' logs must outlive it. -->
+              <junit.jupiter.tempdir.cleanup.mode.default>ON_SUCCESS</junit.jupiter.tempdir.cleanup.mode.default>
             </systemPropertyVariables>
             <!-- Tests that start child processes pass on their own class path. -->
             <useManifestOnlyJar>false</useManifestOnlyJar>

@@ -481,7 +481,7 @@ run_checked_tests() {
 
 run_tests() {
   local mode=--short module='' seed='' target=target status=0 results='' durations='' options=() log='' selects=''
-  local part parts='' times=$home/target/test-times.tsv
+  local part parts='' major times=$home/target/test-times.tsv
   while [ $# -gt 0 ]; do
     case "$1" in
       -h | --help) test_usage && return ;;
@@ -532,6 +532,11 @@ run_tests() {
   if [ -n "$seed" ]; then
     say "exploring new seeds; repeat this run with --explore=$seed"
     options+=("-Dsluice.seeds.first=$seed")
+  fi
+  if [ "${CI:-}" = true ]; then
+    need_java jdk
+    # Each JDK adds warnings, which must not keep the tests from running on it.
+    [ "$major" != 17 ] || options+=(-Dmaven.compiler.failOnWarning=true)
   fi
   mkdir -p "${times%/*}"
   : >"$times"

@@ -127,8 +127,6 @@
           <runOrder>reversealphabetical</runOrder>
           <systemPropertyVariables>
             <s3proxy.jar>${project.basedir}/../bulkload/s3/target/s3proxy/s3proxy.jar</s3proxy.jar>
-            <!-- A rare failure may not happen again, so the servers' logs must outlive it. -->
-            <junit.jupiter.tempdir.cleanup.mode.default>ON_SUCCESS</junit.jupiter.tempdir.cleanup.mode.default>
           </systemPropertyVariables>
         </configuration>
       </plugin>

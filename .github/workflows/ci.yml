@@ -59,9 +59,15 @@ jobs:
           export HOME=/root
           git config --global --add safe.directory '*'
           if [ -n "$SOAK_PART" ]; then .ci/run "--soak=$SOAK_PART" --explore; else .ci/run; fi
+      - name: Pack the server logs of failed tests
+        if: failure() || cancelled()
+        timeout-minutes: 4
+        run: .ci/logs /tmp server-logs.tar.gz
       - uses: actions/upload-artifact@v7
         if: failure() || cancelled()
         with:
           name: test-reports-${{ inputs.soak-part || 'ci' }}-jdk-${{ inputs.java || '17' }}
-          path: '**/target/surefire-reports'
+          path: |
+            **/target/surefire-reports
+            server-logs.tar.gz
           overwrite: true

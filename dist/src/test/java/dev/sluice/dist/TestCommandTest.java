@@ -14,7 +14,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs {@code bin/sluice test} with a script in Maven's place, which prints its arguments and leaves a prepared report. */
 @Tag("process")
@@ -39,6 +43,7 @@ class TestCommandTest {
     private Path home;
 
     private boolean isCi;
+    private String javaHome = System.getProperty("java.home");
 
     private record Result(int code, List<String> lines, List<String> log) {
         String lastLine() {
@@ -293,6 +298,40 @@ class TestCommandTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"true, 17, true", "true, 21, false", "true, 25, false", "false, 17, false"})
+    void warningsAreErrorsOnlyInCiOnTheOldestJdk(boolean ci, int jdk, boolean areErrors) throws Exception {
+        isCi = ci;
+        javaHome = home.toString();
+        Files.writeString(home.resolve("release"), "JAVA_VERSION=\"" + jdk + ".0.1\"\n");
+        script("java", "");
+        script("javac", "");
+
+        Result result = run(PASSED, 0, "-pl", "common");
+
+        assertThat(result.code).isZero();
+        assertThat(result.mavenArguments().contains("-Dmaven.compiler.failOnWarning=true"))
+                .isEqualTo(areErrors);
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void ciPacksTheServerLogsOfFailedTests() throws Exception {
+        List<String> command =
+                List.of(Path.of("../.ci/logs").toAbsolutePath().toString(), home.toString(), "logs.tar.gz");
+        assertThat(launch(command).code).as("after a failed build").isZero();
+        List<String> logs = List.of("junit-1/cluster/meta-1.log", "tmp.a.failed/junit-2/host:1/replica 1.log");
+        List<String> others = List.of("junit-1/log/0000000001.log", "junit-1/server.key", "other/server.log");
+        for (String file : Stream.concat(logs.stream(), others.stream()).toList()) {
+            Files.createDirectories(home.resolve(file).getParent());
+            Files.createFile(home.resolve(file));
+        }
+
+        assertThat(launch(command).code).isZero();
+
+        assertThat(launch(List.of("tar", "tf", "logs.tar.gz")).lines).containsExactlyInAnyOrderElementsOf(logs);
+    }
+
     private Result run(String report, int mavenCode, String... arguments) throws Exception {
         Files.writeString(home.resolve("report"), report);
         script("mvn", """
@@ -315,7 +354,7 @@ class TestCommandTest {
         ProcessBuilder builder =
                 new ProcessBuilder(command).directory(home.toFile()).redirectErrorStream(true);
         builder.environment().put("PATH", home.resolve("bin") + ":" + System.getenv("PATH"));
-        builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
+        builder.environment().put("JAVA_HOME", javaHome);
         builder.environment().put("CI", String.valueOf(isCi));
         builder.environment().put("XDG_CACHE_HOME", home.resolve("cache").toString());
         Path log = Files.writeString(

@@ -50,6 +50,7 @@ public abstract class BareType<T extends BareType<T, V>, V extends Comparable<V>
     }
 
     @Override
+    @SuppressWarnings("EqualsGetClass") // two bare types may wrap the same kind of value
     public final boolean equals(@Nullable Object other) {
         return other != null && other.getClass() == getClass() && ((BareType<?, ?>) other).value.equals(value);
     }

@@ -35,6 +35,7 @@ public final class Blob extends BareType<Blob, Blob.Bytes> {
     }
 
     @Override
+    @SuppressWarnings("ByteBufferBackingArray") // a buffer that spans its whole array has no offset
     Bytes readValue(TProtocol protocol) throws TException {
         ByteBuffer read = protocol.readBinary();
         if (read.hasArray() && read.remaining() == read.array().length) {
