@@ -535,6 +535,7 @@ run_tests() {
   fi
   if [ "${CI:-}" = true ]; then
     need_java jdk
+    find_major "$java"
     # Each JDK adds warnings, which must not keep the tests from running on it.
     [ "$major" != 17 ] || options+=(-Dmaven.compiler.failOnWarning=true)
   fi
