@@ -11,6 +11,7 @@ import dev.sluice.bulkload.load.member.MemberLoadOutcome;
 import dev.sluice.bulkload.load.member.MemberReport;
 import dev.sluice.bulkload.load.member.MemberState;
 import dev.sluice.bulkload.load.member.MemberTransition;
+import dev.sluice.bulkload.load.member.StagingInProgress;
 import dev.sluice.bulkload.load.wire.LoadWire;
 import dev.sluice.bulkload.transfer.DownloadProgress;
 import dev.sluice.bulkload.transfer.DownloadSource;
@@ -42,6 +43,9 @@ import org.slf4j.LoggerFactory;
  */
 final class MemberDriver implements ReplicaLoads {
     private static final Logger LOG = LoggerFactory.getLogger(MemberDriver.class);
+
+    /** How often a learner looks for the target of a rollback. */
+    private static final long LEARNER_CHECK_MS = 100;
 
     private final LoadTarget target;
     private final NodeLoads node;
@@ -363,6 +367,12 @@ final class MemberDriver implements ReplicaLoads {
     private void checkGenerationRetained(MemberEffect.CheckGeneration check) {
         long generation = check.order().rollbackTo();
         boolean isKept = target.keepsGeneration(generation);
+        if (!isKept && target.isLearner() && load.state() instanceof StagingInProgress.Verifying) {
+            // The generation is still to come with the primary's RocksDB checkpoint, and a failure would end the
+            // rollback.
+            target.loop().schedule(LEARNER_CHECK_MS, () -> onLoop(() -> checkGenerationRetained(check)));
+            return;
+        }
         onWork(state -> state.onGenerationChecked(check.attempt(), generation, isKept), "generation " + generation);
     }
 

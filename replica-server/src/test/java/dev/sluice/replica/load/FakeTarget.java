@@ -45,6 +45,7 @@ final class FakeTarget implements LoadTarget, EngineStaging {
 
     long awaited;
     boolean isEngineClosed;
+    long keptGeneration;
     long published;
     long applied;
     long flushedUpTo;
@@ -128,7 +129,7 @@ final class FakeTarget implements LoadTarget, EngineStaging {
 
     @Override
     public boolean keepsGeneration(long id) {
-        return id == 0;
+        return id == keptGeneration;
     }
 
     @Override

@@ -37,6 +37,7 @@ import dev.sluice.wire.internal.AppDescription;
 import dev.sluice.wire.internal.GroupLoadRequest;
 import dev.sluice.wire.internal.LoadDirective;
 import dev.sluice.wire.internal.LoadGoal;
+import dev.sluice.wire.internal.MemberPhase;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -716,6 +717,51 @@ final class MemberDriverTest {
         } finally {
             verified.complete(false);
         }
+    }
+
+    /** A failure of the learner would fail the rollback, although every member has the generation. */
+    @ParameterizedTest
+    @CsvSource({"LEARNER, 3, STAGED", "SECONDARY, 3, STAGED", "SECONDARY, 0, FAILED"})
+    void aLearnerWaitsUntilItHasCopiedTheTargetOfARollback(RoleName laterRole, long copied, MemberPhase expected) {
+        target.role = RoleName.LEARNER;
+        GroupOrder rollback = groupOrder(1, rollbackTo(3));
+        try (BlockStores stores = new BlockStores(List.of())) {
+            MemberDriver loads = new MemberDriver(target, node(stores));
+            loads.onGroupLoad(rollback);
+            time.advance(10_000);
+            assertThat(phaseAfter(loads, rollback)).isEqualTo(MemberPhase.DOWNLOADING);
+
+            target.role = laterRole;
+            target.keptGeneration = copied;
+            time.advance(1_000);
+            assertThat(phaseAfter(loads, rollback)).isEqualTo(expected);
+            loads.close();
+        }
+    }
+
+    @Test
+    void aLearnerStopsWaitingForTheTargetOfACanceledRollback() {
+        target.role = RoleName.LEARNER;
+        GroupOrder cancel = groupOrder(2, cleanUpDirective(4));
+        try (BlockStores stores = new BlockStores(List.of())) {
+            MemberDriver loads = new MemberDriver(target, node(stores));
+            loads.onGroupLoad(groupOrder(1, rollbackTo(3)));
+            loads.onGroupLoad(cancel);
+            time.advance(1_000);
+            assertThat(phaseAfter(loads, cancel)).isEqualTo(MemberPhase.NONE);
+            loads.close();
+        }
+    }
+
+    private static LoadDirective rollbackTo(long generation) {
+        return toPublish(4)
+                .setGoal(LoadGoal.DOWNLOAD)
+                .setMode(LoadMode.ROLLBACK.getValue())
+                .setManifestDigest(Long.toString(generation));
+    }
+
+    private static MemberPhase phaseAfter(MemberDriver loads, GroupOrder order) {
+        return loads.onGroupLoad(order).getState().getPhase();
     }
 
     private NodeLoads node(BlockStores stores) {
