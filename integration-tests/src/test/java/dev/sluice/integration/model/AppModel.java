@@ -31,6 +31,9 @@ final class AppModel {
         }
     }
 
+    /** The value of a row whose TTL has ended. */
+    static final String EXPIRED = "expired";
+
     private final int keptMax;
     private final NewerDataOracle<String> oracle = new NewerDataOracle<>();
 
@@ -66,6 +69,7 @@ final class AppModel {
     Map<String, String> rows() {
         Map<String, String> rows = new TreeMap<>();
         oracle.states().forEach((key, value) -> rows.compute(key, (same, none) -> value));
+        rows.values().removeIf(EXPIRED::equals);
         return rows;
     }
 
@@ -80,6 +84,11 @@ final class AppModel {
 
     int keptCount() {
         return generations.size() - 1;
+    }
+
+    void endRetention() {
+        generations.subList(1, generations.size()).clear();
+        isJustReplaced = false;
     }
 
     void put(String key, String value) {
@@ -116,7 +125,7 @@ final class AppModel {
                 rows().keySet().stream().filter(gone::contains).forEach(key -> set.putIfAbsent(key, null));
                 oracle.merge(set, time);
             }
-            case BEHIND -> oracle.mergeBehind(set, value -> false);
+            case BEHIND -> oracle.mergeBehind(set, EXPIRED::equals);
             case REPLACE -> {
                 List<Object> export = List.of(set, gone, time);
                 isReloaded = isJustReplaced && time != NewerDataOracle.NO_TIME && export.equals(lastExport);

@@ -20,6 +20,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Runs seeded sequences against RocksDB, and compares all replicas with a plain map after each step. A batch of sequences runs
  * concurrently on separate apps and shares one drain and one restart of the cluster, which each sequence meets at a step of its own.
+ * A sequence completes each operation before the next, so {@link Interruptions} covers the events inside a load or rollback.
  */
 @Tag("long")
 final class ModelTest {
@@ -75,6 +76,18 @@ final class ModelTest {
         assertThat(failures)
                 .withFailMessage(() -> String.join("\n\n", failures))
                 .isEmpty();
+    }
+
+    /** B.1, B.2, B.3, B.19, B.20, B.30, B.32. */
+    @Test
+    void everyOperationMeetsEveryEventAtEveryStep(@TempDir Path directory) throws Exception {
+        Long one = Long.getLong("sluice.seed");
+        long first = one == null ? Long.getLong("sluice.seeds.first", 0) : one;
+        for (long seed = first; seed < first + (one == null ? Effort.count(1, 6) : 1); seed++) {
+            try (Interruptions interruptions = new Interruptions(directory.resolve("seed-" + seed), seed)) {
+                interruptions.run();
+            }
+        }
     }
 
     /** Returns the sequences that passed, and records the failures of the others. */

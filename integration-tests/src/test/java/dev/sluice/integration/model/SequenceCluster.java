@@ -7,11 +7,8 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.bulkload.build.BuildOptions;
-import dev.sluice.bulkload.build.Columns;
-import dev.sluice.bulkload.build.ReadOptions;
 import dev.sluice.bulkload.build.RecordEncoder;
 import dev.sluice.bulkload.build.Row;
-import dev.sluice.bulkload.build.RowFormat;
 import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.bulkload.copy.FileSetCopier;
 import dev.sluice.bulkload.copy.FileSetResharder;
@@ -19,7 +16,6 @@ import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.fileset.Manifest;
 import dev.sluice.bulkload.fileset.SourceException;
-import dev.sluice.bulkload.input.RowReaders;
 import dev.sluice.bulkload.store.FileSetSource;
 import dev.sluice.bulkload.store.LocalBlockStore;
 import dev.sluice.bulkload.transfer.PartitionCopies;
@@ -192,9 +188,13 @@ final class SequenceCluster implements AutoCloseable {
 
     /** For each replica of the app, the ids of its generations. */
     List<Set<Long>> generations(int appId) throws IOException {
+        return generations(admin(), servers(), appId);
+    }
+
+    static List<Set<Long>> generations(AdminClient admin, List<HostPort> servers, int appId) throws IOException {
         List<Set<Long>> all = new ArrayList<>();
-        for (HostPort server : servers()) {
-            String answer = admin().remoteCommand(server, "replica.generations", List.of(Integer.toString(appId)));
+        for (HostPort server : servers) {
+            String answer = admin.remoteCommand(server, "replica.generations", List.of(Integer.toString(appId)));
             for (JsonNode replica : JSON.readTree(answer)) {
                 Set<Long> ids = new TreeSet<>();
                 replica.path("generations")
@@ -254,20 +254,12 @@ final class SequenceCluster implements AutoCloseable {
         return new LoadSource(app, "c", OneboxLayout.PROVIDER, root.toString(), mode);
     }
 
-    /** Builds a set from JSON records with the fields {@code id} and {@code gone}. */
+    /** See {@link Tables#build}. */
     LoadSource buildTable(String app, int partitions, LoadMode mode, List<Map<String, @Nullable String>> records)
             throws Exception {
         Path root = Files.createTempDirectory(directory, "table");
-        Path file = Files.write(root.resolve("table.json"), JSON.writeValueAsBytes(records));
-        Columns columns = Columns.chosen("id", null, null, null).withFields("*").withDelete("gone");
-        FileSetLocation location = new FileSetLocation(root.toString(), "c", app);
         // With another partition count, the copy reshards the set.
-        BuildOptions options = BuildOptions.of(
-                new BulkLoadInfo(0, app, 1 + records.size() % 2), root.resolve("build"), 1_700_000_000_000L);
-        try (RowSource rows = RowReaders.open(RowFormat.JSON_LINES, file, new ReadOptions(columns, true))) {
-            new FileSetBuilder(LocalBlockStore.ofAbsolutePaths(), location, options)
-                    .build(rows, new StopSignal(), progress -> {});
-        }
+        Tables.build(root, app, 1 + records.size() % 2, records);
         return new LoadSource(
                 app,
                 "c",
