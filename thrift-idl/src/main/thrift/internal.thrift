@@ -339,7 +339,8 @@ struct ReplicaReport {
     50: optional string rebuildProgress;                 // since format 9, from a learner that needs a checkpoint: of its whole server
     51: optional bool rebuildAdvances;                   // with rebuildProgress: the server has made progress in the last seconds
     60: optional bool complete;                          // with a commitLimit: it has that mutation, and all that it acknowledged as a member
-    61: optional LogPosition wantedCommitLimit;          // from a primary that cannot serve before it may commit up to here
+    61: optional LogPosition wantedCommitLimit;          // from a primary whose commitLimit is before this, the end of what it has committed or inherited
+    62: optional i64 fencedBallot;                       // from a stalled primary: it has stopped serving for the suspension with this ballot
 }
 
 // One data directory of a node.

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.common.rpc.testing.SimulatedNetwork;
 import dev.sluice.meta.node.NodeRegistry;
 import dev.sluice.testing.Effort;
-import java.util.List;
 import java.util.Objects;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -16,24 +15,15 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** B.35: liveness. A fault outside a healthy majority stays, and reads, writes, a load and an app checkpoint must still finish. */
+/**
+ * B.35: liveness. A fault outside a healthy majority stays, and reads, writes, a load and an app checkpoint must still finish. Each fault
+ * begins once in a running cluster, and once before a restart.
+ */
 @ExtendWith(QuietServers.class)
 @Tag("long")
 final class LastingFaultsTest {
     private static final long CUT_MS_MAX = 12_000;
     private static final long SETTLED_MS = 30_000;
-
-    enum Fault {
-        CUT_OFF,
-        ONE_LINK_CUT,
-        ONE_WAY_FIREWALL,
-        SMALL_PACKETS,
-        RECEIVES_SMALL_PACKETS,
-        SMALL_PACKETS_FROM_META,
-        LOSS,
-        ONE_LOSSY_LINK,
-        FLAPPING
-    }
 
     enum Harmless {
         SHORT_OUTAGE,
@@ -42,10 +32,8 @@ final class LastingFaultsTest {
         PAUSES_AND_RESTARTS
     }
 
-    private boolean isRepaired;
-
     static Stream<Arguments> faults() {
-        return withSeeds(Fault.values());
+        return withSeeds(LastingFault.values());
     }
 
     static Stream<Arguments> harmless() {
@@ -56,12 +44,13 @@ final class LastingFaultsTest {
         long first = Long.getLong("sluice.seeds.first", 0);
         return Stream.of(kinds)
                 .flatMap(kind -> LongStream.range(first, first + Effort.seeds(1, 40))
-                        .mapToObj(seed -> Arguments.of(kind, seed)));
+                        .boxed()
+                        .flatMap(seed -> Stream.of(false, true).map(restarts -> Arguments.of(kind, seed, restarts))));
     }
 
     @ParameterizedTest
     @MethodSource("faults")
-    void twoMachinesDoAllTheWorkUntilTheThirdIsRepaired(Fault fault, long seed) {
+    void twoMachinesDoAllTheWorkUntilTheThirdIsRepaired(LastingFault fault, long seed, boolean restarts) {
         ThreeMachines three = new ThreeMachines(seed);
         SimulatedNode sick = three.machine((int) (seed % 2));
         SimulatedNode farEnd = three.machine(2);
@@ -69,10 +58,16 @@ final class LastingFaultsTest {
         if (three.chance.nextBoolean()) {
             three.startClients();
         }
-        begin(fault, three, sick, farEnd);
-        if (fault == Fault.CUT_OFF || fault == Fault.ONE_LINK_CUT) {
+        if (restarts) {
+            three.stopAll();
+        }
+        Runnable repair = fault.begin(three, sick, farEnd);
+        if (restarts) {
+            three.startAll();
+        } else if (fault == LastingFault.CUT_OFF || fault == LastingFault.ONE_LINK_CUT) {
             three.within(CUT_MS_MAX, "writes", three::acceptsWrites);
-        } else if (fault == Fault.SMALL_PACKETS_FROM_META) {
+        }
+        if (fault == LastingFault.SMALL_PACKETS_FROM_META) {
             Operator.ok(three.operator.setEnv("business.info", "x".repeat(1_000)));
         }
         three.scenario.run(settledMs - three.cluster.world().nowMs());
@@ -91,47 +86,27 @@ final class LastingFaultsTest {
                 .singleElement()
                 .isIn(sick, fault.name().startsWith("ONE_") ? farEnd : sick);
 
-        isRepaired = true;
-        three.cluster.network().heal();
+        repair.run();
         three.within(60_000, "return", () -> three.cluster.faults().isEmpty());
         three.cluster.requireEngines();
-    }
-
-    private void begin(Fault fault, ThreeMachines three, SimulatedNode sick, SimulatedNode farEnd) {
-        SimulatedNetwork network = three.cluster.network();
-        switch (fault) {
-            case CUT_OFF -> three.between(sick, three.others(sick), network::block);
-            case ONE_LINK_CUT -> three.between(sick, List.of(farEnd), network::block);
-            case ONE_WAY_FIREWALL -> network.firewall(sick.address(), farEnd.address());
-            case SMALL_PACKETS -> three.degrade(sick, ThreeMachines.SMALL_PACKETS);
-            case RECEIVES_SMALL_PACKETS ->
-                three.between(
-                        sick,
-                        three.others(sick),
-                        (from, to) -> network.degrade(from, sick.address(), ThreeMachines.SMALL_PACKETS));
-            case SMALL_PACKETS_FROM_META ->
-                three.cluster
-                        .metaAddresses()
-                        .forEach(meta -> network.degrade(meta, sick.address(), ThreeMachines.SMALL_PACKETS));
-            case LOSS -> three.degrade(sick, ThreeMachines.loss(0.25));
-            case ONE_LOSSY_LINK ->
-                three.between(sick, List.of(farEnd), (from, to) -> network.degrade(from, to, ThreeMachines.loss(0.3)));
-            case FLAPPING -> three.flap(sick, () -> !isRepaired);
-        }
     }
 
     @ParameterizedTest
     @MethodSource("harmless")
     // With this seed, the followers end their rounds of probes just after the leader has asked them.
-    @CsvSource("SHORT_OUTAGE, 104199176")
-    void nobodyIsEvicted(Harmless fault, long seed) {
+    @CsvSource("SHORT_OUTAGE, 104199176, false")
+    void nobodyIsEvicted(Harmless fault, long seed, boolean restarts) {
         ThreeMachines three = new ThreeMachines(seed);
         SimulatedNode node = three.machine((int) (seed % 2));
-        long elections = three.cluster.journals().elections();
         three.startClients();
+        if (restarts) {
+            three.stopAll();
+        } else if (fault == Harmless.SHORT_OUTAGE || fault == Harmless.EQUAL_DELAY) {
+            three.cluster.requireReplicaCounts();
+        }
+        long elections = three.cluster.journals().elections();
         switch (fault) {
             case SHORT_OUTAGE -> {
-                three.cluster.requireReplicaCounts();
                 three.degrade(
                         node,
                         new SimulatedNetwork.Defect(
@@ -141,25 +116,32 @@ final class LastingFaultsTest {
             case EQUAL_LOSS ->
                 three.cluster.nodes().forEach(each -> three.degrade(each, ThreeMachines.loss(0.25 - seed % 4 * 0.06)));
             case EQUAL_DELAY -> {
-                three.cluster.requireReplicaCounts();
                 three.cluster.network().setConditions(new SimulatedNetwork.Weather(100, 300, 0, 0));
             }
             case PAUSES_AND_RESTARTS -> {
-                for (int round = 0; round < 3; round++) {
+                for (int round = 0; round < 3 && !restarts; round++) {
                     node.kill();
                     three.scenario.run(4_000);
                     three.scenario.start(node);
                     three.scenario.run(2_000);
                 }
-                SimulatedProcess process = Objects.requireNonNull(node.machine().process());
-                process.pause();
-                three.cluster.world().time().schedule(12_000, process::resume);
             }
+        }
+        if (restarts) {
+            three.startAll();
+            three.scenario.leader();
+            elections = three.cluster.journals().elections();
+        }
+        if (fault == Harmless.PAUSES_AND_RESTARTS) {
+            SimulatedProcess process = Objects.requireNonNull(node.machine().process());
+            process.pause();
+            three.cluster.world().time().schedule(12_000, process::resume);
         }
         for (int second = 0; second < 40; second++) {
             three.scenario.run(1_000);
             assertThat(three.scenario.leader().registry().sicknesses()).isEmpty();
         }
         assertThat(three.cluster.journals().elections()).isEqualTo(elections);
+        three.requireAcknowledgedRows();
     }
 }

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -126,7 +127,7 @@ final class LostMachineTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void restartedCopiesWaitAndTheAdviceServesTheirRows(boolean areLearners) {
+    void restartedCopiesWithEveryCommittedWriteTakeOver(boolean areLearners) {
         ThreeMachines three = new ThreeMachines(2);
         SimulatedNode sick = isolatePrimary(three);
         three.others(sick).forEach(SimulatedNode::kill);
@@ -136,17 +137,14 @@ final class LostMachineTest {
         three.others(sick).forEach(three.scenario::start);
         three.scenario.run(500);
         sick.kill();
-        three.scenario.run(FAILOVER_MS_MAX);
-        assertThat(three.findServing(FIRST)).isEmpty();
 
-        assertThat(three.scenario.followAdvice()).isPositive();
-        three.within(2_000, "writes", three::acceptsWrites);
+        three.within(FAILOVER_MS_MAX, "writes", three::acceptsWrites);
         three.requireProgress();
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void aFormerMemberTakesOverOnlyWithTheWritesThatALonePrimaryHasShown(boolean hasTheWrite) {
+    @CsvSource({"true, false", "false, false", "true, true", "false, true"})
+    void aFormerMemberTakesOverOnlyWithTheWritesThatALonePrimaryHasShown(boolean hasTheWrite, boolean restarts) {
         ThreeMachines three = new ThreeMachines(6);
         SimulatedNode first = three.cluster.node(three.operator.primary());
         SimulatedNode second = three.others(first).get(0);
@@ -171,9 +169,20 @@ final class LostMachineTest {
 
         second.kill();
         paused.resume();
+        if (restarts) {
+            third.kill();
+            third.start();
+        }
         three.scenario.run(FAILOVER_MS_MAX);
         assertThat(three.findServing(FIRST).map(primary -> primary.rows().get(key) != null))
                 .isEqualTo(hasTheWrite ? Optional.of(true) : Optional.empty());
+
+        if (!hasTheWrite) {
+            three.cluster.disableInternalChecks();
+            assertThat(three.scenario.followAdvice()).isPositive();
+            three.within(2_000, "reads", () -> three.findServing(FIRST).isPresent());
+            three.requireAcknowledgedRows();
+        }
     }
 
     @Test

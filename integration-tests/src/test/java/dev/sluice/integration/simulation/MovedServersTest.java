@@ -377,11 +377,15 @@ final class MovedServersTest {
 
         original.kill();
         scenario.start(clone);
+        scenario.run(5_000);
+        assertThat(PrimaryIsolation.servingPrimary(clone, FIRST)).isNull();
+
         others.forEach(scenario::start);
         scenario.run(5_000);
+        assertThat(primary()).as("a former member with every committed write").isIn(others);
         scenario.start(original);
         scenario.awaitHealthy();
-        assertThat(scenario.holders(FIRST, "in progress")).hasSize(Cluster.REPLICAS);
+        assertThat(scenario.holders(FIRST, "in progress")).isEmpty();
         scenario.requireEverywhere("after the clone");
     }
 

@@ -13,6 +13,8 @@ import dev.sluice.replica.driver.Replica;
 import dev.sluice.replica.mutation.Change.RowChange;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.LoadMode;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -57,6 +59,27 @@ final class ThreeMachines {
 
     void startClients() {
         clients.start(200);
+    }
+
+    /** Stops the cluster in the manual's order, so that every partition keeps its members. */
+    void stopAll() {
+        cluster.metas().forEach(SimulatedMeta::kill);
+        for (SimulatedNode node : cluster.nodes()) {
+            scenario.run(chance.between(0, 300));
+            node.kill();
+        }
+    }
+
+    /** Starts the replica servers in a random order, some of them before a meta leader is elected. */
+    void startAll() {
+        cluster.metas().forEach(SimulatedMeta::start);
+        List<SimulatedNode> nodes = new ArrayList<>(cluster.nodes());
+        Collections.shuffle(nodes, chance);
+        int pauseMsMax = chance.nextBoolean() ? 1 : 1_000;
+        for (SimulatedNode node : nodes) {
+            scenario.run(chance.between(0, pauseMsMax));
+            node.start();
+        }
     }
 
     /** The replica server on the meta leader's machine for 0, and the others for 1 and 2. */

@@ -42,6 +42,11 @@ public record ClusterView(
         return view == null ? NodeHealth.FINE : view.health();
     }
 
+    /** True if a lasting fault of the node's disks or links would be known by now. An arriving node's verdict is about its last run. */
+    boolean isExamined(HostPort node) {
+        return isLive(node) && health(node).isExamined();
+    }
+
     /** The nodes that can be assigned replicas. */
     public List<HostPort> liveNodes() {
         return nodes.keySet().stream().filter(this::isLive).toList();

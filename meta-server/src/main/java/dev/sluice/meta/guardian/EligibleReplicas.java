@@ -5,6 +5,7 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.meta.state.Configuration;
 import dev.sluice.meta.state.Eligibility;
+import dev.sluice.meta.state.Eligibility.Position;
 import dev.sluice.meta.state.MetaRecord;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Partition;
@@ -25,7 +26,9 @@ import java.util.stream.Stream;
  *
  * <p>Suppose that a primary with a bad network card has both secondaries removed, and then dies. The partition is suspended, so that no
  * log changes any more. A former secondary that then reports its copy as complete wins the {@link PrimaryElection} alone. A replica that has
- * restarted or was damaged never does.
+ * restarted cannot know whether it is complete, but the commit limit proves it.
+ *
+ * <p>The winner of an election is a sole member too. The end of its log becomes the commit limit, so that the losers can replace it.
  */
 public record EligibleReplicas(ClusterView view, int minReplicaCount) {
     /** Returns the record that suspends those of the partitions which an eligible replica should take over. */
@@ -47,7 +50,7 @@ public record EligibleReplicas(ClusterView view, int minReplicaCount) {
     private boolean shouldReplace(HostPort member, HostPort candidate, Partition partition) {
         return view.liveness(member) == NodeLiveness.DEAD
                 || view.hasFailed(member, partition)
-                || (view.health(member).isUnreachable()
+                || (view.health(member).isHung(partition.gpid())
                         && !view.health(candidate).isHung(partition.gpid()));
     }
 
@@ -69,7 +72,10 @@ public record EligibleReplicas(ClusterView view, int minReplicaCount) {
         for (Gpid gpid : partitions) {
             after.findPartition(gpid)
                     .filter(next -> lacksMembers(after, next))
-                    .ifPresent(next -> findEligibility(before.requirePartition(gpid), next)
+                    .ifPresent(next -> findEligibility(
+                                    before.requirePartition(gpid),
+                                    next,
+                                    after.requireApp(gpid.appId()).isAvailable())
                             .filter(found -> !found.equals(next.eligibility()))
                             .ifPresent(found -> byApp.computeIfAbsent(gpid.appId(), any -> new TreeMap<>())
                                     .put(gpid.partitionIndex(), found)));
@@ -79,7 +85,7 @@ public record EligibleReplicas(ClusterView view, int minReplicaCount) {
                 .toList();
     }
 
-    private Optional<Eligibility> findEligibility(Partition before, Partition next) {
+    private Optional<Eligibility> findEligibility(Partition before, Partition next, boolean isAvailable) {
         if (next.timelineId() != before.timelineId()) {
             return Optional.empty();
         }
@@ -88,30 +94,67 @@ public record EligibleReplicas(ClusterView view, int minReplicaCount) {
                 .filter(node -> !before.substitutes().containsKey(node))
                 .toList();
         Eligibility known = before.eligibility();
+        Position limit = known == null ? Position.NONE : known.commitLimit();
+        Optional<ReplicaView> report =
+                Optional.ofNullable(next.primary()).flatMap(node -> view.findReplica(node, next.gpid()));
+        if (isAvailable && isElected(before, next)) {
+            return Optional.of(new Eligibility(
+                    replicas,
+                    report.filter(winner -> !winner.isFailed() && !winner.isEmpty())
+                            .filter(winner -> known == null || !(winner.isComplete() || endsAt(winner, limit)))
+                            .map(ReplicaView::end)
+                            .orElse(limit)));
+        }
         if (known == null) {
-            return replicas.isEmpty()
+            return next.configuration()
+                            .members()
+                            .containsAll(before.configuration().members())
                     ? Optional.empty()
-                    : Optional.of(new Eligibility(replicas, Eligibility.Position.NONE));
+                    : Optional.of(new Eligibility(replicas, Position.NONE));
         }
         return Optional.of(new Eligibility(
                 replicas,
-                view.findReplica(primary(next), next.gpid())
-                        .filter(report -> report.ballot().equals(next.ballot()))
+                report.filter(current -> current.ballot().equals(next.ballot()))
                         .map(ReplicaView::wantedCommitLimit)
-                        .orElse(known.commitLimit())));
+                        .orElse(limit)));
     }
 
-    /** The healthiest running replica whose latest report says that it is complete. A substitute cannot know that. */
+    private boolean isElected(Partition before, Partition next) {
+        return !next.waitsForElection()
+                && !next.ballot().equals(before.ballot())
+                && (before.waitsForElection() || view.liveness(primary(next)) == NodeLiveness.ARRIVING);
+    }
+
+    /** The healthiest running replica that is known to be complete. A substitute never is. */
     static Optional<HostPort> findCandidate(Partition partition, ClusterView view) {
-        Gpid gpid = partition.gpid();
-        return candidates(partition)
-                .filter(node -> partition.eligibility() != null
-                        && !partition.substitutes().containsKey(node)
-                        && view.isLive(node)
-                        && view.findReplica(node, gpid)
-                                .filter(ReplicaView::isComplete)
-                                .isPresent())
-                .max(ReplicaRanking.byHealth(gpid, view));
+        Eligibility eligibility = partition.eligibility();
+        if (eligibility == null) {
+            return Optional.empty();
+        }
+        Stream<HostPort> claiming = candidates(partition)
+                .filter(node -> view.findReplica(node, partition.gpid())
+                        .filter(ReplicaView::isComplete)
+                        .isPresent());
+        Stream<HostPort> proving = Stream.concat(
+                        partition.configuration().members().stream(),
+                        partition.lastDrops().stream().map(Partition.Drop::node))
+                .filter(node -> hasLimit(node, eligibility.commitLimit(), partition, view));
+        return Stream.concat(claiming, proving)
+                .filter(node -> view.isLive(node) && !partition.substitutes().containsKey(node))
+                .max(ReplicaRanking.byHealth(partition.gpid(), view));
+    }
+
+    /** A longer log raises the limit, and perhaps no other copy has the new one. Its server must therefore be examined first. */
+    private static boolean hasLimit(HostPort node, Position limit, Partition partition, ClusterView view) {
+        return !limit.equals(Position.NONE)
+                && view.evidence().isOnTimeline(node, partition)
+                && view.findReplica(node, partition.gpid())
+                        .filter(replica -> endsAt(replica, limit) || (replica.reaches(limit) && view.isExamined(node)))
+                        .isPresent();
+    }
+
+    private static boolean endsAt(ReplicaView replica, Position limit) {
+        return replica.reaches(limit) && replica.lastPreparedDecree() == limit.decree();
     }
 
     /** True if the last primary of a suspended partition has no lease, or knows of the suspension. Without an eligibility, it has restarted or died. */

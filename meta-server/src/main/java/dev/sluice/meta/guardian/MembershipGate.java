@@ -27,11 +27,11 @@ import java.util.function.BiConsumer;
 public record MembershipGate(MetaState state, ClusterView view, PendingChanges pending, int minReplicaCount) {
     /** Why a configuration is refused. The first that applies is reported, so a handover is requested only if nothing else is wrong. */
     public enum Violation {
-        /** Rule 21. */
+        /** Rule 24. */
         UNFIT_PRIMARY,
         /** Rule 13. */
         NOT_CAUGHT_UP,
-        /** Rules 22 and 23. */
+        /** Rules 25 and 26. */
         MEMBER_IS_NEEDED,
         /** Rules 9, 10 and 20. */
         PRIMARY_MAY_SERVE

@@ -11,20 +11,19 @@ import java.util.function.Predicate;
  * @param waitsMs for each replica on a disk that has stalled recently, the longest wait of a write or a read
  * @param isWhollyBarred whether the server, or each of its disks, is barred
  * @param reachesNobody whether it has just failed to reach all its peers, so that its complaints about them mean nothing
+ * @param isExamined whether the probes have found its disks and links working, or have run long enough for a verdict
  */
 public record NodeHealth(
         List<Sickness> sicknesses,
         Map<Gpid, Long> waitsMs,
         boolean isWhollyBarred,
         boolean reachesNobody,
-        BadLinks links) {
-    public static final NodeHealth FINE = new NodeHealth(List.of(), Map.of(), false, false);
+        BadLinks links,
+        boolean isExamined) {
+    public static final NodeHealth FINE = new NodeHealth(List.of(), Map.of(), false, false, BadLinks.NONE, true);
 
-    /** Creates the verdict on a server without known bad links. */
-    public NodeHealth(
-            List<Sickness> sicknesses, Map<Gpid, Long> waitsMs, boolean isWhollyBarred, boolean reachesNobody) {
-        this(sicknesses, waitsMs, isWhollyBarred, reachesNobody, BadLinks.NONE);
-    }
+    /** For a server that has not sent its measurements yet. */
+    public static final NodeHealth UNKNOWN = new NodeHealth(List.of(), Map.of(), false, false, BadLinks.NONE, false);
 
     boolean isHung(Gpid gpid) {
         return hasHungDisk(gpid) || isUnreachable();

@@ -6,6 +6,7 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.data.RestoreEnvs;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.Configuration;
+import dev.sluice.meta.state.Eligibility;
 import dev.sluice.meta.state.MetaRecord;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Node;
@@ -23,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses the primary of a partition whose members have all stopped.
@@ -31,6 +33,9 @@ import java.util.stream.Collectors;
  * replica is damaged, so the election waits for two <em>voters</em>: the members of the last configuration that accepted writes. The most
  * complete of their copies has every acknowledged write. "Empty" and "corrupt" count as answers. One of the {@link EligibleReplicas} needs
  * no second answer. Nor does a member that was only cut off, once the other voters are dead.
+ *
+ * <p>The winner's whole log becomes visible. If no other copy has its end, the partition depends on the winner until a learner has copied
+ * that. So such a server wins only once it is known to work, or if no other server can.
  *
  * <p>A {@linkplain Partition#substitutes substitute} is such a damaged replica, so some other member must have a copy. Failing that, the
  * voters are presumed complete if all of them are back and nothing contradicts them. The partition then starts a new {@link Timeline}, so
@@ -43,8 +48,16 @@ public final class PrimaryElection {
     private final Partition partition;
     private final List<HostPort> voters;
     private final ClusterView view;
+    /** A voter that is treated as if it had not answered. */
+    private final @Nullable HostPort ignored;
 
     PrimaryElection(MetaState state, Partition partition, List<HostPort> voters, ClusterView view) {
+        this(state, partition, voters, view, null);
+    }
+
+    private PrimaryElection(
+            MetaState state, Partition partition, List<HostPort> voters, ClusterView view, @Nullable HostPort ignored) {
+        this.ignored = ignored;
         this.state = state;
         this.partition = partition;
         this.voters = voters;
@@ -172,6 +185,40 @@ public final class PrimaryElection {
         if (findEligible().isPresent()) {
             return findEligible().filter(this::hasAnswered);
         }
+        return compareAnswers().flatMap(this::avoidBadServer);
+    }
+
+    /** The best copy, the runner-up if the best copy's server is hung, or empty to wait for a verdict or another answer. */
+    private Optional<HostPort> avoidBadServer(HostPort best) {
+        List<HostPort> others = holders().stream()
+                .filter(node -> !node.equals(best)
+                        && !replica(node).isFailed()
+                        && !replica(node).isEmpty())
+                .toList();
+        if (!FormatFeature.ELIGIBLE_REPLICAS.isIn(state.format())
+                || others.isEmpty()
+                || others.stream()
+                        .anyMatch(node -> replica(node).reaches(replica(best).end()))) {
+            return Optional.of(best);
+        }
+        NodeHealth health = view.health(best);
+        PrimaryElection rest = new PrimaryElection(state, partition, voters, view, best);
+        Optional<HostPort> runnerUp = rest.compareAnswers()
+                .filter(rest::isProven)
+                .filter(node ->
+                        replica(node).lastPreparedDecree() >= replica(best).lastCommittedDecree());
+        if (runnerUp.isPresent() && health.isHung(partition.gpid())) {
+            return runnerUp;
+        }
+        boolean hasChoice = runnerUp.isPresent()
+                || (!awaited().isEmpty() && !partition.secondaries().isEmpty());
+        boolean works = view.isExamined(best)
+                && !health.hasHungDisk(partition.gpid())
+                && !health.links().cut().containsAll(others);
+        return works || !hasChoice ? Optional.of(best) : Optional.empty();
+    }
+
+    private Optional<HostPort> compareAnswers() {
         List<HostPort> awaited = awaited();
         List<HostPort> members = partition.configuration().members();
         // A single member may have committed mutations that the others lack.
@@ -195,7 +242,10 @@ public final class PrimaryElection {
         long prepared = replica(best.get()).lastPreparedDecree();
         boolean isProvenShort = members.size() > 1
                 && holders.stream().anyMatch(node -> replica(node).lastCommittedDecree() > prepared);
-        return isProvenShort ? Optional.empty() : best;
+        Eligibility eligibility = partition.eligibility();
+        boolean mayLoseVisibleWrite =
+                eligibility != null && prepared < eligibility.commitLimit().decree() && !awaited.isEmpty();
+        return isProvenShort || mayLoseVisibleWrite ? Optional.empty() : best;
     }
 
     /** True if a member has kept running, and would succeed the dead ones in a partition that is not suspended. */
@@ -215,7 +265,13 @@ public final class PrimaryElection {
                         + (awaited.equals(partition.configuration().members()) && awaited.size() == 1
                                 ? ""
                                 : " (forget_node if its disk is lost)");
-        if (awaited.isEmpty() && !partition.substitutes().isEmpty()) {
+        Optional<HostPort> unconfirmed =
+                compareAnswers().filter(best -> avoidBadServer(best).isEmpty());
+        if (unconfirmed.isPresent()) {
+            cause = "only " + unconfirmed.get()
+                    + " has the end of the log, and its disk and links are not known to work:"
+                    + " wait 10 s, then see 'doctor'" + (awaited.isEmpty() ? "" : ", or start " + names(awaited));
+        } else if (awaited.isEmpty() && !partition.substitutes().isEmpty()) {
             cause = "no complete copy is known, because the data on "
                     + names(List.copyOf(partition.substitutes().keySet()))
                     + " was replaced, or may be an outdated copy"
@@ -282,15 +338,21 @@ public final class PrimaryElection {
 
     /**
      * True if the leader knows the final state of the voter's log. A server that is registering has just read its disk. The report of
-     * any other server may be out of date, unless it was made under the ballot of the suspension, in which nobody writes.
+     * any other server may be out of date, unless it was made under the ballot of the suspension, in which nobody writes. A primary that
+     * was merely fenced has not reported its log.
      */
     private boolean hasAnswered(HostPort node) {
+        if (node.equals(ignored)) {
+            return false;
+        }
         if (!partition.waitsForElection()) {
             return view.liveness(node) == NodeLiveness.ARRIVING;
         }
         return view.isLive(node)
                 && view.findReplica(node, partition.gpid())
-                        .map(replica -> replica.isFailed() || replica.ballot().equals(partition.ballot()))
+                        .map(replica -> replica.isFailed()
+                                || (replica.ballot().equals(partition.ballot())
+                                        && replica.role() != ReplicaView.Role.PRIMARY))
                         .orElse(true);
     }
 

@@ -89,6 +89,17 @@ public final class Reachability {
         return missedBy.keySet();
     }
 
+    /** True if the server has just reached a peer, and a peer has reached it. */
+    boolean isConnected(HostPort node) {
+        return reaching.contains(node) && reached.contains(node);
+    }
+
+    /** True if the server probes enough peers for a verdict on its links. */
+    boolean hasWitnesses(HostPort node) {
+        Beat beat = beats.get(node);
+        return beat != null && beat.getReachedSize() >= WITNESSES_MIN;
+    }
+
     /** True if the server reaches none of its peers, although others do. */
     boolean reachesNobody(HostPort node) {
         return misses.getOrDefault(node, Set.of()).stream()

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *     from an inactive member: see {@link BallotRenewal}
  * @param isComplete in a partition that is suspended or has an {@link Eligibility}: it has the commit limit, and all that it acknowledged
  *     as a member
- * @param wantedCommitLimit from a primary that needs a later commit limit to serve
+ * @param wantedCommitLimit from a primary that has committed or inherited mutations after the commit limit
  */
 public record ReplicaView(
         Ballot ballot,
@@ -83,6 +83,21 @@ public record ReplicaView(
     /** True for a replica without any readable mutation, such as a learner that is still downloading or could not be created. */
     public boolean isEmpty() {
         return lastPreparedDecree == 0;
+    }
+
+    /** The end of its log. If the log has been trimmed, only replicas that have committed that decree reach the position. */
+    Position end() {
+        return new Position(
+                lastPreparedBallot.equals(Ballot.NONE) ? Long.MAX_VALUE : lastPreparedBallot.number(),
+                lastPreparedDecree);
+    }
+
+    /** True if the report proves that the replica has that mutation of its timeline, and all earlier ones. */
+    boolean reaches(Position position) {
+        return !isFailed()
+                && (lastCommittedDecree >= position.decree()
+                        || (lastPreparedBallot.number() == position.ballot()
+                                && lastPreparedDecree >= position.decree()));
     }
 
     boolean isFailed() {

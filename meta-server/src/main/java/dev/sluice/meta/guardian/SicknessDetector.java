@@ -35,6 +35,9 @@ public final class SicknessDetector {
     /** Shorter than that, so that it is known by the time of the verdict which links pass no data. */
     private static final long CUT_MS = 3_000;
 
+    /** By then, a hung disk or a cut link has its verdict. */
+    static final long EXAMINED_MS = 10_000;
+
     /** How long the replicas of an evicted disk wait for their replacements. */
     static final long REPLACE_MS = 15_000;
 
@@ -85,6 +88,7 @@ public final class SicknessDetector {
     private static final class History {
         private long slowMs;
         private long unreachableMs;
+        private long probedMs;
         /** How much longer a verdict about lossy links lasts without new evidence. */
         private long lossyMs;
         /** The evidence for the current bar, if that is because of links. */
@@ -291,7 +295,21 @@ public final class SicknessDetector {
                     waitsMs,
                     areAllBarred || process.isBarred,
                     links.reachesNobody(node),
-                    process.advanceLinks(stepMs, links.unreachedBy(node)));
+                    process.advanceLinks(stepMs, links.unreachedBy(node)),
+                    examine(node, beat, process));
+        }
+
+        private boolean examine(HostPort node, Beat beat, History process) {
+            boolean isConnected = links.isConnected(node);
+            process.probedMs = isConnected || links.hasWitnesses(node) ? process.probedMs + stepMs : 0;
+            return process.probedMs >= EXAMINED_MS
+                    || (isConnected
+                            && beat.getDisks().stream()
+                                    .allMatch(disk -> 1_000
+                                                    * Math.max(
+                                                            disk.getWaitMs(),
+                                                            reads(disk).getWaitMs())
+                                            < internalConstants.SLOW_WRITE_MICROS));
         }
 
         private History judgeProcess(HostPort node, Beat beat, boolean mayEvict, List<Sickness> found) {

@@ -46,16 +46,17 @@ final class NodeHealthTracker {
         detector.forget(node);
     }
 
-    /** Returns true if a condition has changed. */
+    /** Returns true if a condition has changed, or another server is examined. */
     boolean judge(long nowMs, Reachability probed) {
         links = probed;
         requiresSignatures = beats.values().stream().anyMatch(Beat::isRequiresSignatures);
         List<Sickness> before = sicknesses();
+        long examinedBefore = countExamined();
         verdicts = detector.advance(nowMs - judgedAtMs, beats, links);
         judgedAtMs = nowMs;
         Map<String, Sickness> earlier = new TreeMap<>();
         before.forEach(sickness -> earlier.put(sickness.subject(), sickness));
-        boolean changed = false;
+        boolean changed = countExamined() > examinedBefore;
         for (Sickness sickness : sicknesses()) {
             Sickness was = earlier.remove(sickness.subject());
             if (was == null || was.condition() != sickness.condition()) {
@@ -73,6 +74,10 @@ final class NodeHealthTracker {
         return changed || !earlier.isEmpty();
     }
 
+    private long countExamined() {
+        return verdicts.values().stream().filter(NodeHealth::isExamined).count();
+    }
+
     /** Thread-safe. */
     boolean requiresSignatures() {
         return requiresSignatures;
@@ -83,7 +88,7 @@ final class NodeHealthTracker {
     }
 
     NodeHealth of(HostPort node) {
-        return verdicts.getOrDefault(node, NodeHealth.FINE);
+        return verdicts.getOrDefault(node, NodeHealth.UNKNOWN);
     }
 
     /** Thread-safe. */

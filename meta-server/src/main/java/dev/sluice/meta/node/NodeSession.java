@@ -275,7 +275,7 @@ final class NodeSession {
         }
         LogPosition limit = report.getWantedCommitLimit();
         return new ReplicaView(
-                new Ballot(report.getBallot()),
+                new Ballot(report.isSetFencedBallot() ? report.getFencedBallot() : report.getBallot()),
                 roleOf(report.getRole()),
                 report.getLastCommittedDecree(),
                 report.getLastPreparedDecree(),

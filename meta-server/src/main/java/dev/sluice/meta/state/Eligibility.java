@@ -8,7 +8,8 @@ import java.util.List;
  * that have left it since still have every acknowledged write, unless they were damaged.
  *
  * @param replicas those former members
- * @param commitLimit the last mutation that a primary may have made visible meanwhile; a successor must have it too
+ * @param commitLimit the end of the mutations that are acknowledged, or that a primary may have made visible meanwhile. A successor must
+ *     have it, and any copy that has it is complete. {@link Position#NONE} until it is known.
  */
 public record Eligibility(List<HostPort> replicas, Position commitLimit) {
     /** Identifies a mutation. */

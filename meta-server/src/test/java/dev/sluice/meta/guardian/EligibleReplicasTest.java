@@ -9,6 +9,7 @@ import static dev.sluice.meta.guardian.Notation.outcome;
 import static dev.sluice.meta.guardian.Notation.servers;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.common.Ballot;
 import dev.sluice.meta.state.Eligibility;
 import dev.sluice.meta.state.MetaRecord;
 import dev.sluice.meta.state.MetaState;
@@ -33,7 +34,7 @@ final class EligibleReplicasTest {
             123 1 eligible=23 | 12 | 2 | ok, ok, ok | no limit
             # A restart may have lost writes.
             123               | 1 | 2 | ok, arriving, ok | 3
-            12                | 1 | 2 | ok, arriving     | no limit
+            12                | 1 | 2 | ok, arriving     | ''
             123 1 eligible=23 | 1 | 2 | ok, ok, arriving | 2
             # A substitute may lack the writes of its clone.
             12 1 eligible=2 substitute=1 suspend | 2 | 2 | ok, ok | ''
@@ -86,7 +87,12 @@ final class EligibleReplicasTest {
             123 1 eligible=23         | failed, complete           | suspended
             123 1 eligible=23         | unreachable, complete      | suspended
             123 1 eligible=23         | unreachable, complete hung | same
-            123 1 eligible=23         | hung, complete             | same
+            123 1 eligible=23         | hung, complete             | suspended
+            123 1 eligible=23         | hung, complete hung        | same
+            123 1 eligible=23         | evicted, complete          | same
+            123 1 limit=5             | unreachable, ok            | suspended
+            123 1 limit=5             | ok, ok                     | same
+            123 1 limit=6             | dead, ok, ok               | same
             123 1 eligible=23         | silent, complete           | same
             123 1 eligible=23         | dead, ok, silent complete  | same
             123 12 1 eligible=2       | dead, dead, complete       | same
@@ -125,6 +131,82 @@ final class EligibleReplicasTest {
 
         assertThat(outcome(state, PrimaryElection.resume(state, List.of(P), servers(state, servers))))
                 .isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            dead, ok                               | 2
+            dead, unexamined                       | 2
+            dead, log=4, ok                        | 3
+            dead, logBallot=0 committed=5          | 2
+            dead, log=6 logBallot=2 committed=5    | 2
+            unreachable complete, ok               | 2
+            ok, complete                           | 1
+            # The copy may lack the limit.
+            dead, log=4                            | same
+            dead, logBallot=2                      | same
+            dead, log=9 logBallot=2 committed=4    | same
+            dead, timeline=7 committed=5           | same
+            dead, failed                           | same
+            dead, stale                            | same
+            dead, dead, dead, ok                   | same
+            # A longer log would raise the limit.
+            dead, log=6                            | 2
+            dead, log=6 unexamined                 | same
+            # A fenced primary has stopped, but has not reported its log.
+            primary log=0, ok                      | 2
+            primary log=0, log=6 logBallot=2, log=6 logBallot=2 | same
+            # The sole member has lost a visible write, which n3 may have.
+            log=4, log=3                           | same
+            log=4, log=3, log=3                    | 1
+            """)
+    void aRestartedReplicaWinsAloneIfItHasTheCommitLimit(String servers, String expected) {
+        MetaState state = history("123 1 limit=5 suspend");
+
+        assertThat(outcome(state, PrimaryElection.resume(state, List.of(P), servers(state, servers))))
+                .isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            123 suspend               | 1 | log=7 logBallot=2, ok    | 2 | 7
+            123 suspend               | 1 | complete, ok             | 1 | 5
+            123                       | 1 | arriving log=7, arriving | 1 | 7
+            123 1 limit=5 suspend     | 2 | dead, log=7              | 1 | 7
+            # A later mutation of the same ballot proves the limit, even if the winner's own log is trimmed.
+            123 1 limit=5 suspend     | 2 | dead, logBallot=0 committed=5 | 1 | 5
+            # A replica that kept running asks for what it needs.
+            123 1 limit=5 suspend     | 2 | dead, complete log=7     | 1 | 5
+            # These logs may lack acknowledged writes.
+            123 suspend               | 1 | failed log=7, failed     | 0 | 0
+            123 suspend               | 1 | log=0, empty             | 0 | 0
+            123 drop                  | 1 | arriving log=7, arriving | 0 | 0
+            123                       | 1 | log=7, arriving          | 0 | 0
+            123 1 limit=5             | suspend | arriving log=7     | 1 | 5
+            """)
+    void anElectionMakesTheEndOfTheWinnersLogTheCommitLimit(
+            String history, String change, String servers, long ballot, long decree) {
+        MetaState before = history(history);
+        MetaState after = history(history + " " + change);
+
+        after = after.replay(new EligibleReplicas(servers(before, servers), 2).update(before, after, List.of(P)));
+
+        assertThat(after.requirePartition(P).eligibility())
+                .extracting(Eligibility::commitLimit)
+                .isEqualTo(new Eligibility.Position(ballot, decree));
+    }
+
+    @Test
+    void onlyACommittedDecreeReachesTheEndOfATrimmedLog() {
+        Eligibility.Position end =
+                ReplicaView.onDisk(new Ballot(1), 5, 5, Ballot.NONE, false).end();
+
+        assertThat(ReplicaView.onDisk(new Ballot(1), 5, 6, new Ballot(1), false).reaches(end))
+                .isTrue();
+        assertThat(ReplicaView.onDisk(new Ballot(1), 4, 6, new Ballot(1), false).reaches(end))
+                .isFalse();
+        assertThat(ReplicaView.onDisk(new Ballot(1), 4, 6, Ballot.NONE, false).reaches(end))
+                .isFalse();
     }
 
     /** Its clone may have acknowledged writes while it was cut off. */

@@ -93,6 +93,16 @@ final class Notation {
             case "eligible" ->
                 List.of(new EligibilitySet(
                         1, Map.of(0, new Eligibility(nodes(step.value()), Eligibility.Position.NONE))));
+            case "limit" ->
+                List.of(new EligibilitySet(
+                        1,
+                        Map.of(
+                                0,
+                                new Eligibility(
+                                        partition.eligibility() == null
+                                                ? List.of()
+                                                : partition.eligibility().replicas(),
+                                        new Eligibility.Position(1, step.number())))));
             case "suspend" ->
                 List.of(new PartitionsSuspended(
                         List.of(new Suspension(P, PrimaryElection.voters(state.requireApp(1), partition, 2), 0))));
@@ -220,6 +230,7 @@ final class Notation {
         private boolean isComplete;
         private boolean wantsNewBallot;
         private boolean reachesNobody;
+        private boolean isExamined = true;
 
         Server(HostPort address, MetaState state) {
             Partition partition = state.requirePartition(P);
@@ -256,6 +267,7 @@ final class Notation {
                 case "blamedFor" -> blamed.addAll(nodes(word.value()));
                 case "stall" -> waitMs = 1_000L * word.number();
                 case "isolated" -> reachesNobody = true;
+                case "unexamined" -> isExamined = false;
                 // Its copy
                 case "empty" -> hasReplica = false;
                 case "outdated" -> hasLastRun = false;
@@ -306,7 +318,13 @@ final class Notation {
                     hasLeft,
                     rack,
                     capacity,
-                    new NodeHealth(sicknesses, Map.of(P, waitMs), false, reachesNobody, new BadLinks(cut, blamed)));
+                    new NodeHealth(
+                            sicknesses,
+                            Map.of(P, waitMs),
+                            false,
+                            reachesNobody,
+                            new BadLinks(cut, blamed),
+                            isExamined));
         }
     }
 }

@@ -223,6 +223,24 @@ class PrimaryElectionTest {
             123 suspend    | log=9, complete       | 1
             123 12 suspend | dead, dead, complete  | same
             123 1 suspend  | dead, complete        | same
+            # A log whose end no other copy has needs a server that works, if there is a choice.
+            123 suspend           | log=9 unexamined, ok, ok              | same
+            123 suspend           | log=9 unexamined, ok                  | same
+            123 suspend           | log=9 hung, ok                        | same
+            123 suspend           | log=9 unreachable cut=2, ok           | same
+            123 suspend           | log=9 unreachable cut=4, ok           | 1
+            123 suspend           | log=9 hung, ok, log=6                 | 3
+            123 suspend           | log=9 unreachable, ok, empty          | 2
+            123 suspend           | log=9 committed=5 unreachable, ok, ok | 2
+            123 suspend           | log=9 committed=6 unreachable, ok, ok | 1
+            123 suspend           | log=9 unexamined, log=9               | 1
+            123 suspend           | log=9 unexamined, empty               | 1
+            123 suspend           | log=9 unexamined, log=0               | 1
+            123 suspend           | log=9 unexamined, failed              | 1
+            12 suspend            | log=9 hung, ok                        | 1
+            123 1 suspend         | log=9 hung, ok                        | 1
+            format=13 123 suspend | log=9 unexamined, ok, ok              | 1
+            123 suspend substitute=23 | log=9 hung, ok, ok                | 1
             # Damaged copies
             123 suspend   | failed log=9, ok             | 2
             123 suspend   | failed log=9 committed=5, ok | 2
@@ -263,6 +281,24 @@ class PrimaryElectionTest {
 
         assertThat(outcome(state, PrimaryElection.resume(state, List.of(P), servers(state, "ok, ok, ok"))))
                 .isEqualTo(expected);
+    }
+
+    @Test
+    void anArrivingServerIsNotExaminedYet() {
+        state = history("123");
+
+        assertThat(outcome(state, NodeRestartPlanner.settle(state, servers(state, "arriving log=9, arriving"), 2)))
+                .isEqualTo("suspended");
+    }
+
+    @Test
+    void theWaitForAServerWithTheLongestLogIsExplained() {
+        state = history("123 suspend");
+
+        assertThat(PrimaryElection.of(state, partition(), servers(state, "log=9 hung, ok"))
+                        .describe())
+                .startsWith("only n1:34801 has the end of the log")
+                .contains("see 'doctor', or start n3:34801, or accept the risk");
     }
 
     @Test

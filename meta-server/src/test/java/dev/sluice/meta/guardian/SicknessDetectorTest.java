@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -54,6 +55,31 @@ class SicknessDetectorTest {
             disk(1).setLatencyMicros(100);
             assertThat(after(readmitMs - 1_000)).containsExactly("1 /a recovering");
             assertThat(after(1_000)).isEmpty();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        // Its probe of n2, n2's probe of it, its peers, the wait of its disk, and the seconds until it is examined
+        "true, true, 1, 0, 1",
+        "true, true, 1, 50, 10",
+        "true, false, 2, 0, 10",
+        "false, true, 2, 0, 10",
+        "true, false, 1, 0,"
+    })
+    void aServerIsExaminedOnceItWorksOrCouldHaveAVerdict(
+            boolean reaches, boolean isReached, int peers, long waitMs, @Nullable Integer seconds) {
+        beats.values().forEach(beat -> beat.setReached(new TreeMap<>()));
+        for (int peer = 2; peer < 2 + peers; peer++) {
+            beat(1).putToReached(node(peer).toString(), reaches);
+        }
+        beat(2).putToReached(node(1).toString(), isReached);
+        disk(1).setWaitMs(waitMs);
+        links = new Reachability(beats, Map.of(), "");
+
+        for (int second = 1; second <= 20; second++) {
+            after(1_000);
+            assertThat(health(1).isExamined()).as("after %d s", second).isEqualTo(seconds != null && second >= seconds);
         }
     }
 

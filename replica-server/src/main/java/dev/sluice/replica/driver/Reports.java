@@ -49,6 +49,11 @@ public final class Reports {
                 .setBallot(ballot);
     }
 
+    /** Builds the report of a primary that was fenced for a suspension. It keeps its old ballot, because it says nothing about the log. */
+    public static ReplicaReport fenced(Gpid gpid, long ballot, long suspensionBallot) {
+        return handedOver(gpid, ballot, 0).setFencedBallot(suspensionBallot);
+    }
+
     /** Builds the report of a replica that cannot be opened or created. */
     public static ReplicaReport damaged(Gpid gpid, long ballot, String message) {
         return new ReplicaReport()

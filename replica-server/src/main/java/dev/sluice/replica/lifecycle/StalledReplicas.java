@@ -6,6 +6,7 @@ import dev.sluice.common.rpc.Wire;
 import dev.sluice.replica.disk.DataDirectory;
 import dev.sluice.replica.driver.Replica;
 import dev.sluice.replica.driver.Reports;
+import dev.sluice.replica.replication.RoleName;
 import dev.sluice.replica.rpc.GroupMessages;
 import dev.sluice.wire.internal.PartitionDirective;
 import dev.sluice.wire.internal.ReplicaReport;
@@ -27,8 +28,8 @@ final class StalledReplicas {
     private final HostPort self;
     private final ReplicaTable table;
     private final Consumer<ReplicaReport> onReport;
-    /** The partitions whose newest directive asks this node to hand over. */
-    private final Map<Gpid, PartitionDirective> handovers = new TreeMap<>();
+    /** The partitions whose newest directive asks this node to hand over, or suspends the partition. */
+    private final Map<Gpid, PartitionDirective> stops = new TreeMap<>();
 
     private final List<Question> questions = new ArrayList<>();
 
@@ -53,11 +54,11 @@ final class StalledReplicas {
 
     void onDirective(PartitionDirective directive) {
         Gpid gpid = Wire.gpid(directive.getGpid());
-        if (directive.isHandOver()
-                && self.equals(GroupMessages.configuration(directive).primary())) {
-            handovers.put(gpid, directive);
+        HostPort primary = GroupMessages.configuration(directive).primary();
+        if (primary == null ? directive.isSetCommitLimit() : directive.isHandOver() && self.equals(primary)) {
+            stops.put(gpid, directive);
         } else {
-            handovers.remove(gpid);
+            stops.remove(gpid);
         }
     }
 
@@ -83,8 +84,8 @@ final class StalledReplicas {
                 question.giveUp.run();
             }
         }
-        if (!handovers.isEmpty()) {
-            table.partitionsIn(directory).forEach(this::confirmHandover);
+        if (!stops.isEmpty()) {
+            table.partitionsIn(directory).forEach(this::confirmStop);
         }
     }
 
@@ -92,15 +93,21 @@ final class StalledReplicas {
      * Confirms without waiting for the outstanding writes. That is safe, as after a paused process: a write commits only with the successor's
      * acknowledgement, which the successor refuses under its new ballot. Repeated, because the replica's own reports replace this one.
      */
-    private void confirmHandover(Gpid gpid) {
-        PartitionDirective directive = handovers.get(gpid);
+    private void confirmStop(Gpid gpid) {
+        PartitionDirective directive = stops.get(gpid);
         if (directive == null) {
             return;
         }
         Replica replica = table.find(gpid);
-        if (replica != null) {
+        if (directive.isHandOver()) {
+            if (replica != null) {
+                replica.fence();
+            }
+            onReport.accept(Reports.handedOver(gpid, directive.getBallot(), directive.getSequence()));
+        } else if (replica != null && replica.view().role() == RoleName.PRIMARY) {
             replica.fence();
+            onReport.accept(
+                    Reports.fenced(gpid, replica.view().configuration().ballot().number(), directive.getBallot()));
         }
-        onReport.accept(Reports.handedOver(gpid, directive.getBallot(), directive.getSequence()));
     }
 }

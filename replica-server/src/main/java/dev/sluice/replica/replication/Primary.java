@@ -9,6 +9,7 @@ import dev.sluice.replica.mutation.Mutation;
 import dev.sluice.wire.internal.LogPosition;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The only role that proposes mutations. It starts serving once it has committed the inherited mutations and a no-op of its own.
@@ -86,7 +87,6 @@ final class Primary implements Role, Peer.Sender {
 
     @Override
     public Status status() {
-        long inherited = local.recentMutations().inherited();
         String message = damage.isEmpty() ? "" : "is damaged, but holds the only copy of the data: " + damage;
         return new Status(
                 RoleName.PRIMARY,
@@ -95,7 +95,18 @@ final class Primary implements Role, Peer.Sender {
                 peers.unreachable(),
                 message,
                 handedOver ? configuration.sequence() : 0,
-                wantsCommitLimit ? new LogPosition(local.recentMutations().ballotAt(inherited), inherited) : null);
+                wantedCommitLimit());
+    }
+
+    /** A primary that already serves needs no limit itself, but the limit lets a restarted replica prove that it is complete. */
+    private @Nullable LogPosition wantedCommitLimit() {
+        RecentMutations recentMutations = local.recentMutations();
+        LogPosition limit = configuration.commitLimit();
+        long decree = Math.max(recentMutations.inherited(), recentMutations.committed());
+        long ballot = recentMutations.ballotAt(decree);
+        return wantsCommitLimit || (serving && limit != null && limit.getDecree() < decree && ballot != 0)
+                ? new LogPosition(ballot, decree)
+                : null;
     }
 
     @Override

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param message the cause for {@link RoleName#ERROR}, or a learner's current activity
  * @param handedOver the sequence of the handover directive, once the primary has stopped serving and committed all its proposals; 0
  *     otherwise
- * @param wantedCommitLimit the end of the mutations that a primary has inherited, while its commit limit is before them
+ * @param wantedCommitLimit the end of the mutations that a primary has committed or inherited, while its commit limit is before them
  */
 public record Status(
         RoleName role,

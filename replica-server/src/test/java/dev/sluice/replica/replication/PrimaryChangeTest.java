@@ -180,6 +180,22 @@ final class PrimaryChangeTest extends ScriptedGroup {
     }
 
     @Test
+    void aPrimaryThatIsLeftAloneReportsItsLastCommitAsTheLimit() {
+        a.write("x");
+        a.to(c).hold();
+        a.write("y");
+        assertThat(a.reported.wantedCommitLimit()).isNull();
+
+        ballot(2, a).commitLimit(0, 0).tell(a);
+        assertThat(a.serves()).isTrue();
+        assertThat(a.reported.wantedCommitLimit()).isEqualTo(new LogPosition(1, 2));
+
+        ballot(2, a).commitLimit(1, 2).tell(a);
+        assertThat(a.reported.wantedCommitLimit()).isNull();
+        assertThat(a.rows()).containsExactly("x");
+    }
+
+    @Test
     void aLonePrimaryWithoutEligibleSuccessorsServesItsInheritedLog() {
         a.write("x");
 
