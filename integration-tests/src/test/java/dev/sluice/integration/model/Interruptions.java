@@ -144,8 +144,8 @@ final class Interruptions implements AutoCloseable {
                 running.take().get();
             }
         } catch (ExecutionException e) {
-            LOG.error("A case has failed", e.getCause());
-            throw new AssertionError(e.getCause().getMessage(), e.getCause());
+            LOG.error("A case has failed", e);
+            throw new AssertionError(e.getMessage(), e);
         }
     }
 
