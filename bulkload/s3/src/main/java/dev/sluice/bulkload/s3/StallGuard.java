@@ -153,7 +153,9 @@ final class StallGuard implements SdkHttpClient {
             if (used == null) {
                 return;
             }
-            if (isAborted && !isStalled) {
+            if (isStalled) {
+                used.failed("no response within " + limitMs + " ms");
+            } else if (isAborted) {
                 used.canceled(silentMs());
             } else if (!(e instanceof ConnectionRequestTimeoutException)) {
                 used.failed(e.toString());
