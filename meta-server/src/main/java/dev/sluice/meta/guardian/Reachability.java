@@ -94,10 +94,14 @@ public final class Reachability {
         return reaching.contains(node) && reached.contains(node);
     }
 
-    /** True if the server probes enough peers for a verdict on its links. */
+    /** True if the server probes enough running peers for a verdict on its links. */
     boolean hasWitnesses(HostPort node) {
         Beat beat = beats.get(node);
-        return beat != null && beat.getReachedSize() >= WITNESSES_MIN;
+        return beat != null
+                && beat.getReached().keySet().stream()
+                                .filter(byName::containsKey)
+                                .count()
+                        >= WITNESSES_MIN;
     }
 
     /** True if the server reaches none of its peers, although others do. */

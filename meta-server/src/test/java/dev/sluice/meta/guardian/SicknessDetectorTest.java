@@ -60,19 +60,20 @@ class SicknessDetectorTest {
 
     @ParameterizedTest
     @CsvSource({
-        // Its probe of n2, n2's probe of it, its peers, the wait of its disk, and the seconds until it is examined
-        "true, true, 1, 0, 1",
-        "true, true, 1, 50, 10",
-        "true, false, 2, 0, 10",
-        "false, true, 2, 0, 10",
-        "true, false, 1, 0,"
+        // Its probe of n2, n2's probe of it, the peers that it probes, the wait of its disk, and the seconds until it
+        // is examined
+        "true, true, 2, 0, 1",
+        "true, true, 2, 50, 10",
+        "true, false, 23, 0, 10",
+        "false, true, 23, 0, 10",
+        "true, false, 2, 0,",
+        // n5 is down, so it is no witness.
+        "false, false, 25, 0,"
     })
     void aServerIsExaminedOnceItWorksOrCouldHaveAVerdict(
-            boolean reaches, boolean isReached, int peers, long waitMs, @Nullable Integer seconds) {
+            boolean reaches, boolean isReached, String peers, long waitMs, @Nullable Integer seconds) {
         beats.values().forEach(beat -> beat.setReached(new TreeMap<>()));
-        for (int peer = 2; peer < 2 + peers; peer++) {
-            beat(1).putToReached(node(peer).toString(), reaches);
-        }
+        Notation.nodes(peers).forEach(peer -> beat(1).putToReached(peer.toString(), reaches));
         beat(2).putToReached(node(1).toString(), isReached);
         disk(1).setWaitMs(waitMs);
         links = new Reachability(beats, Map.of(), "");
