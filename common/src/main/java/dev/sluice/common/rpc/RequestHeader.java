@@ -6,13 +6,14 @@ import dev.sluice.common.Gpid;
  * The header of a request.
  *
  * @param gpid the target partition; {@link #NO_PARTITION} for a request to the server itself
- * @param timeoutMs how long the caller waits
+ * @param timeoutMs how long the caller waits at least
  * @param partitionHash the hash of the key; 0 if there is none
  * @param backupRequest whether this is a read that a secondary may serve
  * @param bodyBytes the size of the received message body; 0 in an outgoing header
  * @param epoch the epoch to read at; 0 for the current rows
  * @param staleReadOf the name of the app, if any member may serve this read without a lease; otherwise empty
  * @param stamp orders the writes of one sender
+ * @param mayWaitLonger whether the caller's real timeout may be any longer one
  */
 public record RequestHeader(
         Gpid gpid,
@@ -22,9 +23,13 @@ public record RequestHeader(
         int bodyBytes,
         long epoch,
         String staleReadOf,
-        WriteStamp stamp) {
+        WriteStamp stamp,
+        boolean mayWaitLonger) {
     /** The gpid of requests to the server itself. */
     public static final Gpid NO_PARTITION = new Gpid(0, 0);
+
+    /** Pegasus' Go client cuts its timeout in nanoseconds to 32 bits, so it sends 5 s as 705 ms, and never more than this. */
+    private static final long WRAPPED_TIMEOUT_MS_MAX = (1L << 32) / 1_000_000;
 
     public RequestHeader(Gpid gpid, int timeoutMs, long partitionHash, boolean backupRequest) {
         this(gpid, timeoutMs, partitionHash, backupRequest, 0);
@@ -50,6 +55,29 @@ public record RequestHeader(
         this(gpid, timeoutMs, partitionHash, backupRequest, bodyBytes, epoch, staleReadOf, WriteStamp.NONE);
     }
 
+    public RequestHeader(
+            Gpid gpid,
+            int timeoutMs,
+            long partitionHash,
+            boolean backupRequest,
+            int bodyBytes,
+            long epoch,
+            String staleReadOf,
+            WriteStamp stamp) {
+        this(gpid, timeoutMs, partitionHash, backupRequest, bodyBytes, epoch, staleReadOf, stamp, false);
+    }
+
+    /** A header of version 0, which Pegasus' Go, Python and Node.js clients send. */
+    public static RequestHeader ofVersion0(Gpid gpid, int timeoutMs, long partitionHash) {
+        return new RequestHeader(
+                gpid, timeoutMs, partitionHash, false, 0, 0, "", WriteStamp.NONE, timeoutMs <= WRAPPED_TIMEOUT_MS_MAX);
+    }
+
+    /** The time after which the caller has certainly given up; 0 if it is unknown. Only this may be a reason to refuse a request. */
+    public int knownTimeoutMs() {
+        return mayWaitLonger ? 0 : Math.max(0, timeoutMs);
+    }
+
     public static RequestHeader toServer(int timeoutMs) {
         return new RequestHeader(NO_PARTITION, timeoutMs, 0, false);
     }
@@ -59,7 +87,8 @@ public record RequestHeader(
     }
 
     public RequestHeader withBodyBytes(int bytes) {
-        return new RequestHeader(gpid, timeoutMs, partitionHash, backupRequest, bytes, epoch, staleReadOf, stamp);
+        return new RequestHeader(
+                gpid, timeoutMs, partitionHash, backupRequest, bytes, epoch, staleReadOf, stamp, mayWaitLonger);
     }
 
     /** Returns a copy for another partition of the same app. */
@@ -72,17 +101,20 @@ public record RequestHeader(
                 bodyBytes,
                 epoch,
                 staleReadOf,
-                stamp);
+                stamp,
+                mayWaitLonger);
     }
 
     /** Returns a copy that reads at the given epoch, which any member may serve. */
     public RequestHeader atEpoch(long number) {
-        return new RequestHeader(gpid, timeoutMs, partitionHash, backupRequest, bodyBytes, number, staleReadOf, stamp);
+        return new RequestHeader(
+                gpid, timeoutMs, partitionHash, backupRequest, bodyBytes, number, staleReadOf, stamp, mayWaitLonger);
     }
 
     /** Returns a copy for a stale read. No meta leader has confirmed that the app still has this name, so the member checks it. */
     public RequestHeader asStaleReadOf(String app) {
-        return new RequestHeader(gpid, timeoutMs, partitionHash, backupRequest, bodyBytes, epoch, app);
+        return new RequestHeader(
+                gpid, timeoutMs, partitionHash, backupRequest, bodyBytes, epoch, app, WriteStamp.NONE, mayWaitLonger);
     }
 
     public boolean isStaleRead() {
@@ -90,6 +122,7 @@ public record RequestHeader(
     }
 
     public RequestHeader withStamp(WriteStamp ofWrite) {
-        return new RequestHeader(gpid, timeoutMs, partitionHash, backupRequest, bodyBytes, epoch, staleReadOf, ofWrite);
+        return new RequestHeader(
+                gpid, timeoutMs, partitionHash, backupRequest, bodyBytes, epoch, staleReadOf, ofWrite, mayWaitLonger);
     }
 }

@@ -12,7 +12,7 @@ final class ClientWait {
     private final long arrivalMs;
     private volatile boolean isStarted;
 
-    /** @param timeoutMs 0 or less if the client has not sent one */
+    /** @param timeoutMs 0 if it is unknown */
     ClientWait(int timeoutMs, BooleanSupplier isDisconnected, Clock clock) {
         this.isDisconnected = isDisconnected;
         this.clock = clock;

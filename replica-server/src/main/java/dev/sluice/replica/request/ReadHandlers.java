@@ -304,7 +304,7 @@ final class ReadHandlers {
                         caller,
                         header,
                         request,
-                        new ClientWait(header.timeoutMs(), responder::isDisconnected, clock),
+                        new ClientWait(header.knownTimeoutMs(), responder::isDisconnected, clock),
                         responder));
     }
 
@@ -333,7 +333,7 @@ final class ReadHandlers {
                 responder.fail(ErrorCode.ERR_INVALID_DATA);
                 return;
             }
-            ClientWait client = new ClientWait(header.timeoutMs(), responder::isDisconnected, clock);
+            ClientWait client = new ClientWait(header.knownTimeoutMs(), responder::isDisconnected, clock);
             BatchScheduler scheduler = new BatchScheduler(clock, client::leftMs);
             ReadHandler<EntityPart, EntityPartResult> ofPart = handler(
                     RequestKind.BATCH_GET,

@@ -66,7 +66,7 @@ public record RequestFrame(RequestHeader header, ByteBuf name, int sequenceId, B
 
     private static RequestHeader readV0(ByteBuf in, int start) {
         Gpid gpid = new Gpid(in.getInt(start + 24), in.getInt(start + 28));
-        return new RequestHeader(gpid, in.getInt(start + 32), in.getLong(start + 40), false);
+        return RequestHeader.ofVersion0(gpid, in.getInt(start + 32), in.getLong(start + 40));
     }
 
     private static RequestFrame readEnvelope(RequestHeader header, ByteBuf body) throws TException {

@@ -92,7 +92,12 @@ public class GoldenBytesTest {
 
         assertThat(request(header, DataRpcs.GET, Blob.of(KEY), 7)).isEqualTo(GoldenFrames.GET_V1);
         assertRead(GoldenFrames.GET_V1, header, DataRpcs.GET, 7, Blob.of(KEY));
-        assertRead(GoldenFrames.GET_V0, header, DataRpcs.GET, 7, Blob.of(KEY));
+        assertRead(
+                GoldenFrames.GET_V0,
+                RequestHeader.ofVersion0(header.gpid(), 1000, header.partitionHash()),
+                DataRpcs.GET,
+                7,
+                Blob.of(KEY));
     }
 
     @Test
