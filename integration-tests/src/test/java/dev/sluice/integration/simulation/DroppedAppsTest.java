@@ -139,6 +139,25 @@ final class DroppedAppsTest {
         scenario.requireEverywhere("row");
     }
 
+    /** Two servers report the drop late, and the client does not retry. */
+    @ParameterizedTest
+    @MethodSource("fewSeeds")
+    void aRecallRightAfterTheDropWaitsForTheReports(long seed) {
+        Scenario scenario = new Scenario(seed);
+        scenario.put("row", StoredValue.NEVER);
+        List<SimulatedProcess> late = scenario.cluster.nodes().subList(0, 2).stream()
+                .map(node -> Objects.requireNonNull(node.machine().process()))
+                .toList();
+        late.forEach(SimulatedProcess::pause);
+        scenario.cluster.world().time().schedule(600, () -> late.forEach(SimulatedProcess::resume));
+        scenario.drop(DAY_SECONDS);
+        scenario.run(100);
+
+        scenario.tryRecall();
+
+        scenario.requireEverywhere("row");
+    }
+
     private static Scenario droppedWithARow(long seed) {
         Scenario scenario = new Scenario(seed);
         scenario.put("row", StoredValue.NEVER);

@@ -113,7 +113,7 @@ final class AppCommands {
         return recallFromBestCopies(state, new AppRecalled(appId, name));
     }
 
-    /** Replies {@code ERR_SERVICE_NOT_ACTIVE}, which clients retry, while the recall cannot be completed yet. */
+    /** Replies {@code ERR_SERVICE_NOT_ACTIVE}, on which the request waits, while the recall cannot be completed yet. */
     private Decision<RecallAppResponse> recallFromBestCopies(MetaState state, AppRecalled recalled) {
         ClusterView view = care.view(state);
         List<Configuration> changed = new ArrayList<>();

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Registers RPC handlers that only a ready leader executes. Reads are answered from the committed state on the network thread; writes are
- * answered once they are committed.
+ * answered once they are committed. A write that the leader cannot decide yet {@linkplain PatientRequest waits}.
  */
 public final class LeaderGate {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderGate.class);
@@ -83,7 +83,7 @@ public final class LeaderGate {
         return new LeaderGate(leader, self, handlers, recovers, needsClock, ready);
     }
 
-    /** Returns a gate for requests that check or record a time. Their clients retry until a new leader has compared its clock. */
+    /** Returns a gate for requests that check or record a time. They wait until a new leader has compared its clock. */
     public LeaderGate withCheckedClock() {
         return new LeaderGate(leader, self, handlers, recovers, true, delay);
     }
@@ -127,7 +127,7 @@ public final class LeaderGate {
     public <Q extends TBase<?, ?>, R extends TBase<?, ?>> LeaderGate readOnLoopFor(
             Rpc<Q, R> rpc, Function<Caller, BiFunction<MetaState, Q, R>> answer, Function<ErrorCode, R> refuse) {
         register(rpc, ErrorCode::isOk, refuse, (caller, header, request, responder) -> {
-            long endMs = header.timeoutMs() > 0 ? leader.nowMs() + header.timeoutMs() : Long.MAX_VALUE;
+            long endMs = header.knownTimeoutMs() > 0 ? leader.nowMs() + header.knownTimeoutMs() : Long.MAX_VALUE;
             // The retries of clients that have given up must not keep a busy loop busy.
             CompletableFuture<R> answered = leader.query(state -> responder.isDisconnected() || leader.nowMs() > endMs
                     ? refuse.apply(ErrorCode.ERR_TIMEOUT)
@@ -179,7 +179,7 @@ public final class LeaderGate {
             Rpc<Q, R> rpc,
             TimedOperation<Q, R> operation,
             Function<ErrorCode, R> refuse) {
-        register(rpc, isAccepted, refuse, (caller, header, request, responder) -> {
+        registerPatient(rpc, isAccepted, refuse, (caller, header, request, responder) -> {
             LOG.info("{} from {}: {}", rpc, caller.remote(), truncateForLog(request));
             reply(orRefusal(operation.begin(caller, header.timeoutMs(), request), refuse), responder);
         });
@@ -215,7 +215,7 @@ public final class LeaderGate {
             Function<ErrorCode, R> refuse,
             BiFunction<R, Long, CompletableFuture<?>> served) {
         Map<RequestKey, CompletableFuture<R>> unanswered = new ConcurrentHashMap<>();
-        register(rpc, ErrorCode::isOk, refuse, (caller, header, request, responder) -> {
+        registerPatient(rpc, ErrorCode::isOk, refuse, (caller, header, request, responder) -> {
             RequestKey asked = new RequestKey(caller.remote(), request);
             CompletableFuture<R> answer = new CompletableFuture<>();
             CompletableFuture<R> first = unanswered.putIfAbsent(asked, answer);
@@ -251,7 +251,7 @@ public final class LeaderGate {
      */
     public <Q extends TBase<?, ?>, D, R extends TBase<?, ?>> LeaderGate writeThenRun(
             Rpc<Q, R> rpc, Function<Q, Command<D>> command, Function<D, R> act, Function<ErrorCode, R> refuse) {
-        register(rpc, ErrorCode::isOk, refuse, (caller, header, request, responder) -> {
+        registerPatient(rpc, ErrorCode::isOk, refuse, (caller, header, request, responder) -> {
             LOG.info("{} from {}: {}", rpc, caller.remote(), truncateForLog(request));
             reply(submit(command.apply(request), act.andThen(CompletableFuture::completedFuture), refuse), responder);
         });
@@ -263,16 +263,49 @@ public final class LeaderGate {
             Predicate<ErrorCode> isAccepted,
             Function<ErrorCode, R> refuse,
             RpcHandlers.Handler<Q, R> handler) {
+        register(rpc, isAccepted, refuse, false, handler);
+    }
+
+    private <Q extends TBase<?, ?>, R extends TBase<?, ?>> void registerPatient(
+            Rpc<Q, R> rpc,
+            Predicate<ErrorCode> isAccepted,
+            Function<ErrorCode, R> refuse,
+            RpcHandlers.Handler<Q, R> handler) {
+        register(rpc, isAccepted, refuse, true, handler);
+    }
+
+    private <Q extends TBase<?, ?>, R extends TBase<?, ?>> void register(
+            Rpc<Q, R> rpc,
+            Predicate<ErrorCode> isAccepted,
+            Function<ErrorCode, R> refuse,
+            boolean isPatient,
+            RpcHandlers.Handler<Q, R> handler) {
         handlers.on(rpc, Access.CLIENTS, new RpcHandlers.Handler<>() {
             @Override
             public Optional<R> findRedirect() {
                 return Optional.of(check()).filter(isAccepted.negate()).map(refuse);
             }
 
+            private void attempt(Caller caller, RequestHeader header, Q request, Responder<R> responder) {
+                Optional<R> redirect = findRedirect();
+                if (redirect.isPresent()) {
+                    responder.reply(redirect.get());
+                } else if (needsClock && leader.clock().awaitsHeartbeat()) {
+                    responder.reply(refuse.apply(ErrorCode.ERR_SERVICE_NOT_ACTIVE));
+                } else {
+                    handler.handle(caller, header, request, responder);
+                }
+            }
+
             @Override
             public void handle(Caller caller, RequestHeader header, Q request, Responder<R> responder) {
-                Runnable answer = () -> findRedirect()
-                        .ifPresentOrElse(responder::reply, () -> handler.handle(caller, header, request, responder));
+                Runnable answer = isPatient
+                        ? new PatientRequest<>(
+                                        leader,
+                                        header,
+                                        responder,
+                                        (rest, patient) -> attempt(caller, rest, request, patient))::start
+                        : () -> attempt(caller, header, request, responder);
                 LongFunction<CompletableFuture<?>> ready = delay;
                 if (ready == null) {
                     answer.run();
@@ -322,9 +355,6 @@ public final class LeaderGate {
 
     private ErrorCode check() {
         if (leader.findTerm().isPresent() && leader.holdsLease()) {
-            if (needsClock && leader.clock().awaitsHeartbeat()) {
-                return ErrorCode.ERR_SERVICE_NOT_ACTIVE;
-            }
             ErrorCode without = recovers ? ErrorCode.ERR_UNDER_RECOVERY : ErrorCode.ERR_SERVICE_NOT_ACTIVE;
             return leader.state().clusterId().isEmpty() ? without : ErrorCode.ERR_OK;
         }

@@ -26,6 +26,7 @@ import dev.sluice.wire.admin.StartRecoveryRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -99,12 +100,21 @@ class PartitionAdminTest {
     }
 
     @Test
-    void newLeaderRequestsARetryUntilTheTargetNodeRegisters() {
+    void newLeaderWaitsUntilTheTargetNodeRegistersOrTheClientMustBeAnswered() {
         meta.care.node(n(5), NodeLiveness.SILENT).awaitsNodes = true;
-        assertThat(propose(P, "ADD_SECONDARY 5", false)).isEqualTo("ERR_SERVICE_NOT_ACTIVE");
+        ProposeBalancerRequest request = new ProposeBalancerRequest(Wire.gpid(P), actions("ADD_SECONDARY 5"));
+        CompletableFuture<String> first = meta.send(AdminRpcs.PROPOSE_BALANCER, request)
+                .thenApply(reply -> reply.getErr().name());
+        meta.time.advance(899);
+        assertThat(first).isNotDone();
+        CompletableFuture<String> second = meta.send(AdminRpcs.PROPOSE_BALANCER, request)
+                .thenApply(reply -> reply.getErr().name());
+        meta.time.advance(1);
+        assertThat(first).isCompletedWithValue("ERR_SERVICE_NOT_ACTIVE");
 
         meta.care.node(n(5), NodeLiveness.LIVE);
-        assertThat(propose(P, "ADD_SECONDARY 5", false)).isEqualTo("ERR_OK");
+        meta.time.advance(100);
+        assertThat(second).isCompletedWithValue("ERR_OK");
     }
 
     @Test
