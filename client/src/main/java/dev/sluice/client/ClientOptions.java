@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * ERR_PARENT_PARTITION_MISUSED}</td><td>not executed: the primary has moved, or there is none</td><td>back off, refresh the partition
  * configuration, retry</td></tr>
  * <tr><td>{@code ERR_NOT_ENOUGH_MEMBER}, {@code ERR_CAPACITY_EXCEEDED}</td><td>not executed: too few replicas, or too many requests in
- * progress</td><td>back off, retry on the same server</td></tr>
+ * progress</td><td>back off, retry on the same server; a write that has waited there for about half its time fails</td></tr>
  * <tr><td>{@code ERR_TIMEOUT}, {@code ERR_NETWORK_FAILURE}</td><td>possibly executed</td><td>back off, refresh the partition configuration,
  * retry; a non-idempotent request is retried only if it was never sent</td></tr>
  * <tr><td>all others: {@code ERR_BUSY} (throttled), {@code ERR_INVALID_DATA} (too large), {@code ERR_DISK_INSUFFICIENT}, {@code
@@ -26,9 +26,8 @@ import org.jspecify.annotations.Nullable;
  * deadline, the operation fails with the last error. That is {@code ERR_INVALID_STATE} for a partition without a primary.
  *
  * @param timeoutMs the timeout of a whole operation, including retries
- * @param attemptTimeoutMs the timeout of one attempt, after which the partition configuration is refreshed. A row operation
- *     doubles it each time that the same server has not answered in time. It does not limit a write of 16 KiB or more, or one that
- *     a busy server has refused
+ * @param attemptTimeoutMs the timeout of one attempt, after which the partition configuration is refreshed. A read doubles it each time
+ *     that the same server has not answered in time. A write waits for as long as its server is the primary
  * @param silenceMs the interval at which the configuration is refreshed while an attempt has no reply. If the primary has moved, an
  *     idempotent request is resent to the new primary immediately
  * @param adminTimeoutMs the timeout of a request to the meta leader, including retries. It restarts while the leader reports that it

@@ -3,7 +3,6 @@ package dev.sluice.client;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.DataRpcs;
-import dev.sluice.common.rpc.EntityOperations;
 import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.Rpc;
 import dev.sluice.common.rpc.RpcClient;
@@ -11,10 +10,7 @@ import dev.sluice.common.rpc.RpcException;
 import dev.sluice.common.rpc.WriteStamp;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.wire.WireLong;
-import dev.sluice.wire.data.MultiPutRequest;
 import dev.sluice.wire.data.ScanResponse;
-import dev.sluice.wire.data.UpdateRequest;
-import dev.sluice.wire.data.WriteEntitiesRequest;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -25,8 +21,8 @@ import org.apache.thrift.TBase;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request to a partition, retried until it succeeds, fails permanently or times out. While an attempt of an idempotent request gets no
- * reply, the routing table is refreshed; if the primary has moved, the next attempt goes there immediately.
+ * One request to a partition, retried until it succeeds, fails permanently or times out. While an attempt gets no reply, the routing
+ * table is refreshed; if the primary has moved, the next attempt of an idempotent request goes there immediately.
  */
 final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implements Pauses.Paused {
     /**
@@ -100,8 +96,8 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
         }
     }
 
-    /** A larger write has no attempt timeout: sending it again would mainly lengthen the queue in which it waits. */
-    private static final int LARGE_WRITE_BYTES = 16 << 10;
+    /** A primary refuses a queued write after at least 45 % of its timeout. Other refusals come at once. */
+    private static final int QUEUED_PERCENT = 40;
 
     private final Context context;
     private final Rpc<Q, R> code;
@@ -118,9 +114,6 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
 
     /** The server of each attempt that was sent and timed out. */
     private volatile List<HostPort> timedOut = List.of();
-
-    /** The server that has refused this write as too busy. It queues a write for longer if the attempt has more time. */
-    private volatile @Nullable HostPort busy;
 
     private boolean refreshNext;
     private boolean isWrite;
@@ -261,10 +254,9 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
             fail(ErrorCode.ERR_TIMEOUT, "the deadline passed before the request could be sent to " + server);
             return;
         }
-        int timeout = (int)
-                (server.equals(busy) || valueBytes() >= LARGE_WRITE_BYTES
-                        ? left
-                        : Math.min(left, attemptTimeoutMs(server)));
+        // A write waits in the primary's queue. Sent again, it would lengthen that queue, and overwrite the writes
+        // behind it.
+        int timeout = (int) (isWrite ? left : Math.min(left, attemptTimeoutMs(server)));
         RequestHeader header = RequestHeader.toPartition(place.gpid(), timeout, target.hash())
                 .atEpoch(epoch == null ? 0 : epoch.epoch());
         if (survivor != null) {
@@ -273,13 +265,13 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
             stamp = context.routing().writeFence().stamp(place.ballot());
             header = header.withStamp(stamp);
         }
-        CompletableFuture<R> answer = harmlessTwice
-                ? context.rpc()
-                        .call(server, code, header, request, context.options().silenceMs(), () -> {
-                            onSilence(attempt, place);
-                            leaveIfDead(attempt, snapshot, place, server);
-                        })
-                : context.rpc().call(server, code, header, request);
+        int silenceMs = harmlessTwice
+                ? context.options().silenceMs()
+                : context.options().attemptTimeoutMs();
+        CompletableFuture<R> answer = context.rpc().call(server, code, header, request, silenceMs, () -> {
+            onSilence(attempt, place);
+            leaveIfDead(attempt, snapshot, place, server);
+        });
         FutureCallbacks.run(answer, (reply, failure) -> {
             if (hedged != null) {
                 hedged.onOutcome(server, failure);
@@ -301,12 +293,11 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
                         && !known.isUnsent()) {
                     timedOut =
                             Stream.concat(timedOut.stream(), Stream.of(server)).toList();
-                } else if (isWrite
-                        && failure instanceof RpcException known
-                        && known.error() == ErrorCode.ERR_CAPACITY_EXCEEDED) {
-                    busy = server;
                 }
-                onFailure(place.gpid() + " on " + server, failure);
+                onFailure(
+                        place.gpid() + " on " + server,
+                        failure,
+                        isWrite && left - leftMs() > left * QUEUED_PERCENT / 100);
             }
         });
     }
@@ -318,18 +309,6 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
         return firstMs >= context.options().timeoutMs() / 3
                 ? firstMs
                 : firstMs << Math.min(Collections.frequency(timedOut, server), Integer.SIZE);
-    }
-
-    private long valueBytes() {
-        if (request instanceof MultiPutRequest rows) {
-            return rows.getKvs().stream()
-                    .mapToLong(row -> row.getValue().bytes().length)
-                    .sum();
-        }
-        if (request instanceof WriteEntitiesRequest entities) {
-            return EntityOperations.bytesOf(entities.getOperations());
-        }
-        return request instanceof UpdateRequest row ? row.getValue().bytes().length : 0;
     }
 
     private CompletableFuture<?> sendBackup(Routing.Place place, HostPort server) {
@@ -381,7 +360,13 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
                     if (isWrite) {
                         giveUpAttempt(ErrorCode.ERR_TIMEOUT);
                     }
-                    send(begin(), snapshot);
+                    if (harmlessTwice) {
+                        send(begin(), snapshot);
+                    } else {
+                        fail(
+                                ErrorCode.ERR_TIMEOUT,
+                                "the primary of " + asked.gpid() + " was replaced before it answered");
+                    }
                 }
             } else if (isInProgress(attempt)) {
                 context.loop().schedule(context.options().silenceMs(), () -> onSilence(attempt, asked));
@@ -409,7 +394,8 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
                         || (now.ballot() > asked.ballot() && !now.primary().equals(asked.primary())));
     }
 
-    private void onFailure(String where, @Nullable Throwable cause) {
+    /** @param wasQueued whether this is a write that has waited in the primary's queue */
+    private void onFailure(String where, @Nullable Throwable cause, boolean wasQueued) {
         if (!(cause instanceof RpcException rpcFailure)) {
             fail(ErrorCode.ERR_UNKNOWN, where + ": " + cause);
             return;
@@ -424,7 +410,14 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
         switch (RetryAction.after(error)) {
             case REFRESH ->
                 retry(true, error == ErrorCode.ERR_CLUSTER_NOT_FOUND ? ErrorCode.ERR_INVALID_STATE : error, reason);
-            case SAME_SERVER -> retry(false, error, reason);
+            case SAME_SERVER -> {
+                if (wasQueued && error == ErrorCode.ERR_CAPACITY_EXCEEDED) {
+                    // It was too late even at its place in the queue, and a retry would start behind later writes.
+                    fail(error, reason + "; gave up after " + attempts());
+                } else {
+                    retry(false, error, reason);
+                }
+            }
             case IF_HARMLESS -> {
                 if (isWrite && !rpcFailure.isUnsent()) {
                     giveUpAttempt(error);

@@ -124,13 +124,13 @@ class FailoverTest {
     @Test
     void aSilentServerThatIsStillThePrimaryIsWaitedFor() {
         cluster.refuse(old, ErrorCode.ERR_TIMEOUT);
-        CompletableFuture<Void> put = orders.put(KEY, KEY, KEY);
+        CompletableFuture<?> get = orders.get(KEY, KEY);
         time.advance(ClientOptions.DEFAULTS.silenceMs() * 3L);
-        assertThat(put).isNotDone();
+        assertThat(get).isNotDone();
 
-        assertThat(cluster.rpc.sentTo(old, DataRpcs.PUT)).isEqualTo(2);
+        assertThat(cluster.rpc.sentTo(old, DataRpcs.GET)).isOne();
         time.advance(ClientOptions.DEFAULTS.attemptTimeoutMs());
-        assertThat(put).isCompleted();
+        assertThat(get).isCompleted();
     }
 
     @Test
@@ -139,11 +139,26 @@ class FailoverTest {
         cluster.rpc.sent.clear();
 
         List<CompletableFuture<?>> slow = List.of(
-                orders.put(KEY, KEY, KEY), orders.get(KEY, KEY), orders.batchGet(List.of(new RowKey(KEY, KEY))));
+                orders.put(KEY, KEY, KEY),
+                orders.incr(KEY, KEY, 1),
+                orders.get(KEY, KEY),
+                orders.batchGet(List.of(new RowKey(KEY, KEY))));
         time.advance(ClientOptions.DEFAULTS.timeoutMs());
 
         slow.forEach(one -> assertThat(one).isCompleted());
-        assertThat(cluster.rpc.sentTo(old, DataRpcs.PUT)).isEqualTo(3);
+        assertThat(cluster.rpc.sentTo(old, DataRpcs.GET)).isEqualTo(3);
+        assertThat(cluster.rpc.sentTo(old, DataRpcs.PUT)).isOne();
+    }
+
+    @Test
+    void aWriteThatIsRefusedAfterALongWaitDoesNotQueueAgainBehindLaterOnes() {
+        cluster.refuse(old, ErrorCode.ERR_CAPACITY_EXCEEDED);
+        cluster.delaysMs.put(old, 7_000);
+
+        CompletableFuture<?> put = orders.put(KEY, KEY, KEY);
+        time.advance(7_100);
+
+        assertFails(put, ErrorCode.ERR_CAPACITY_EXCEEDED, "gave up after 1 attempt");
     }
 
     @Test
@@ -161,11 +176,11 @@ class FailoverTest {
     }
 
     @Test
-    void aLargeWriteIsRepeatedOnlyForANewPrimary() {
+    void aWriteIsRepeatedOnlyForANewPrimary() {
         cluster.rpc.silence(old);
         cluster.rpc.sent.clear();
 
-        CompletableFuture<?> put = orders.put(KEY, KEY, new byte[20_000]);
+        CompletableFuture<?> put = orders.put(KEY, KEY, KEY);
         time.advance(10_000);
         cluster.move(partition, successor);
         time.advance(1_000);
@@ -219,7 +234,7 @@ class FailoverTest {
 
         CompletableFuture<Void> silent = once.put(KEY, KEY, KEY);
         CompletableFuture<Void> refused = once.put(KEY, KEY, KEY);
-        time.advance(ClientOptions.DEFAULTS.attemptTimeoutMs());
+        time.advance(ClientOptions.DEFAULTS.timeoutMs());
 
         assertFails(silent, ErrorCode.ERR_TIMEOUT, "the request may still have been executed");
         assertThat(refused).isCompleted();

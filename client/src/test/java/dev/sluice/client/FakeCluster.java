@@ -346,7 +346,11 @@ final class FakeCluster {
                 if (error == ErrorCode.ERR_TIMEOUT) {
                     return; // no reply
                 }
-                responder.fail(error);
+                if (delaysMs.containsKey(address)) {
+                    loop.schedule(delaysMs.get(address), () -> responder.fail(error));
+                } else {
+                    responder.fail(error);
+                }
             } else if (dropped.contains(partition.appId())) {
                 responder.fail(ErrorCode.ERR_OBJECT_NOT_FOUND);
             } else if (!address.equals(primaries.get(partition.partitionIndex()))

@@ -156,12 +156,12 @@ class TableTest {
     void aServerThatIsSilentIsAskedAgainWithinTheDeadline() {
         cluster.refuse(primary(), ErrorCode.ERR_TIMEOUT);
 
-        CompletableFuture<Void> put = orders.put(bytes("k"), bytes("s"), bytes("2"));
+        CompletableFuture<?> get = orders.get(bytes("k"), bytes("s"));
         time.advance(ClientOptions.DEFAULTS.attemptTimeoutMs() - 1);
-        assertThat(put).isNotDone();
+        assertThat(get).isNotDone();
         time.advance(100);
 
-        assertThat(put).isCompleted();
+        assertThat(get).isCompleted();
     }
 
     @Test
@@ -171,9 +171,11 @@ class TableTest {
         }
 
         CompletableFuture<Void> put = orders.put(bytes("k"), bytes("s"), bytes("2"));
+        CompletableFuture<?> get = orders.get(bytes("k"), bytes("s"));
         time.advance(ClientOptions.DEFAULTS.timeoutMs());
 
-        assertFails(put, ErrorCode.ERR_TIMEOUT, "gave up after 4 attempts in 15000 ms");
+        assertFails(put, ErrorCode.ERR_TIMEOUT, "gave up after 1 attempt in 15000 ms");
+        assertFails(get, ErrorCode.ERR_TIMEOUT, "gave up after 4 attempts in 15000 ms");
     }
 
     @Test

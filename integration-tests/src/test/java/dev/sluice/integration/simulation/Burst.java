@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
-/** A client that sends many values at once, and repeats each write until it is acknowledged, after pauses like the Java client's. */
+/** A client that sends many values at once. By default, it repeats each write until it is acknowledged, after pauses like the Java client's. */
 final class Burst {
     private static final HostPort SELF = new HostPort("10.0.9.9", 1);
 
@@ -33,6 +33,7 @@ final class Burst {
     private int acknowledged;
     private int failures;
     private boolean isAtomic;
+    private boolean repeats = true;
 
     Burst(ThreeMachines three, int timeoutMs) {
         this.three = three;
@@ -57,6 +58,16 @@ final class Burst {
     /** Like the writes of a gateway, atomic writes are replicated one batch at a time. */
     void setAtomic(boolean atomic) {
         isAtomic = atomic;
+    }
+
+    /** Sends each write only once, like Pegasus' Python client. */
+    Burst once() {
+        repeats = false;
+        return this;
+    }
+
+    int acknowledged() {
+        return acknowledged;
     }
 
     boolean isAcknowledged() {
@@ -96,7 +107,9 @@ final class Burst {
                 acknowledged++;
             } else {
                 failures++;
-                three.cluster.world().time().schedule(three.chance.between(10, 500), () -> put(key, value));
+                if (repeats) {
+                    three.cluster.world().time().schedule(three.chance.between(10, 500), () -> put(key, value));
+                }
             }
         });
     }

@@ -1,13 +1,26 @@
 package dev.sluice.integration.simulation;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.client.ClientException;
+import dev.sluice.client.SimulatedClients;
+import dev.sluice.client.Table;
+import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
+import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.rpc.testing.Bottleneck;
 import dev.sluice.meta.state.Partition;
+import dev.sluice.replica.driver.Replica;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -45,6 +58,129 @@ final class OverloadTest {
         assertThat(configurations(three)).isEqualTo(before);
         assertThat(timeoutMs == PATIENT_MS ? burst.failures() : 0).isZero();
         burst.requireRows();
+    }
+
+    /** The links need 2.7 s, 4.3 s and 4 s. */
+    @ParameterizedTest
+    @CsvSource({"100, 6, 83, 100000", "10, 3, 270, 10000", "10, 30, 5, 50000"})
+    void aBurstThatFitsIntoItsTimeoutIsNotRefused(int megabits, int partitions, int values, int bytes) {
+        ThreeMachines three = new ThreeMachines(SEED, partitions);
+        limitAll(three, megabits);
+        Burst burst = new Burst(three, 6_000).once();
+
+        burst.send(partitions(three), values, bytes);
+        three.scenario.run(6_000);
+
+        assertThat(burst.failures()).isZero();
+        burst.requireRows();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, false", "true, true", "false, false", "false, true"})
+    void writesWaitForTheRemovalOfASecondary(boolean isKilled, boolean isAtomic) {
+        ThreeMachines three = new ThreeMachines(SEED);
+        Partition partition = partitions(three).get(0);
+        SimulatedNode secondary = secondaryOf(three, partition);
+        Burst burst = new Burst(three, 6_000).once();
+        burst.setAtomic(isAtomic);
+
+        if (isKilled) {
+            secondary.kill();
+        } else {
+            Objects.requireNonNull(secondary.machine().process()).pause();
+        }
+        for (int i = 0; i < 300; i++) {
+            burst.send(List.of(partition), 1, 1_000);
+            three.scenario.run(20);
+        }
+        three.scenario.run(1_000);
+
+        assertThat(burst.failures()).isZero();
+        burst.requireRows();
+    }
+
+    /** A write that is sent again would overwrite the later ones. */
+    @ParameterizedTest
+    @ValueSource(ints = {500, 1_500})
+    void putsThatAreNotAwaitedKeepTheirOrderWhileASecondaryIsRemoved(int durationMs) {
+        ThreeMachines three = new ThreeMachines(SEED, 1);
+        Table table = javaClient(three);
+        List<byte[]> keys =
+                IntStream.range(0, 10).mapToObj(key -> new byte[] {(byte) key}).toList();
+        List<CompletableFuture<?>> writes = new ArrayList<>();
+
+        secondaryOf(three, partitions(three).get(0)).kill();
+        for (byte version = 1; version <= 10; version++) {
+            for (byte[] key : keys) {
+                writes.add(table.put(key, key, new byte[] {version}));
+                three.scenario.run(durationMs / 100);
+            }
+        }
+        writes.add(table.incr(new byte[] {-1}, new byte[0], 1));
+        three.within(15_000, "replies", () -> writes.stream().allMatch(CompletableFuture::isDone));
+
+        assertThat(writes).noneMatch(CompletableFuture::isCompletedExceptionally);
+        for (byte[] key : keys) {
+            CompletableFuture<Optional<byte[]>> value = table.get(key, key);
+            three.within(1_000, "read", value::isDone);
+            assertThat(value.join().orElseThrow()).containsExactly(10);
+        }
+    }
+
+    @Test
+    void aPutOutlastsAShortSilentDenial() {
+        ThreeMachines three = new ThreeMachines(SEED, 1);
+        Table table = javaClient(three);
+        Operator.ok(three.operator.setEnv("replica.deny_client_request", "timeout*write"));
+        three.scenario.run(500);
+        CompletableFuture<?> put = table.put(new byte[1], new byte[1], new byte[1]);
+        three.scenario.run(1_000);
+        assertThat(put).isNotDone();
+
+        Operator.ok(three.operator.setEnv("replica.deny_client_request", "timeout*read"));
+
+        three.within(1_000, "reply", put::isDone);
+        assertThat(put).isCompleted();
+    }
+
+    /** For 20 s, clients send twice the 59 values a second that the link carries. */
+    @Test
+    void aLastingOverloadKeepsTheLinkBusyWithWritesThatStillHaveAClient() {
+        ThreeMachines three = new ThreeMachines(SEED, 1);
+        limitAll(three, 10);
+        Burst burst = new Burst(three, 3_000).once();
+
+        for (int i = 0; i < 800; i++) {
+            burst.send(partitions(three), 3, 10_000);
+            three.scenario.run(25);
+        }
+
+        assertThat(burst.acknowledged()).isGreaterThan(20 * 59 * 9 / 10);
+    }
+
+    @Test
+    void theSendersOfAnOverloadLearnWhichWritesWereNotApplied() {
+        ThreeMachines three = new ThreeMachines(SEED, 1);
+        limitAll(three, 10);
+        Table table = javaClient(three).withTimeoutMs(2_500);
+        Map<byte[], CompletableFuture<?>> writes = new TreeMap<>(Arrays::compare);
+
+        for (int i = 0; i < 1_000; i++) {
+            byte[] key = Integer.toString(i).getBytes(UTF_8);
+            writes.put(key, table.put(key, key, new byte[10_000]));
+            three.scenario.run(8);
+        }
+        three.scenario.run(5_000);
+
+        Replica primary = three.findServing(partitions(three).get(0).gpid()).orElseThrow();
+        assertThat(writes.values()).anyMatch(CompletableFuture::isCompletedExceptionally);
+        writes.forEach((key, write) -> {
+            boolean isApplied = primary.rows().get(StoredKey.of(key, key)) != null;
+            assertThat(write.handle((ok, failure) -> failure == null
+                            ? ErrorCode.ERR_OK
+                            : ClientException.of(failure).error()))
+                    .isCompletedWithValue(isApplied ? ErrorCode.ERR_OK : ErrorCode.ERR_CAPACITY_EXCEEDED);
+        });
     }
 
     @Test
@@ -162,6 +298,24 @@ final class OverloadTest {
             });
         }
         return cards;
+    }
+
+    private static SimulatedNode secondaryOf(ThreeMachines three, Partition partition) {
+        return three.cluster.nodes().stream()
+                .filter(node -> node.address().equals(partition.secondaries().get(0)))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** Has the routes already. */
+    private static Table javaClient(ThreeMachines three) {
+        Table table = SimulatedClients.create(
+                        three.cluster.metaAddresses(),
+                        three.cluster.network().client(new HostPort("10.0.9.8", 1), Runnable::run, null),
+                        three.cluster.world().time())
+                .table(Scenario.APP);
+        three.within(1_000, "routes", table.get(new byte[1], new byte[1])::isDone);
+        return table;
     }
 
     private static List<Partition> partitions(ThreeMachines three) {

@@ -67,7 +67,7 @@ final class ClientWrites {
         if (replica.isClosed() || hold != 0 || !overtaken.admit(origin.stamp(), replica.primarySince())) {
             writer.refuse(ErrorCode.ERR_INVALID_STATE);
         } else {
-            Write limited = write.apply(expect(writer)).withWaitMsMax(origin.waitMsMax());
+            Write limited = write.apply(expect(writer)).withTimeLimitMs(origin.timeLimitMs());
             replica.perform(replica.role().onWrite(limited, loop.nowMs(), timeMs.getAsLong() * 1000));
         }
     }

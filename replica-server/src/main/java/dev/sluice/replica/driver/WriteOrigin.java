@@ -2,21 +2,27 @@ package dev.sluice.replica.driver;
 
 import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.WriteStamp;
+import dev.sluice.replica.replication.Write;
 
 /**
  * What the header of a write tells about its client.
  *
- * @param timeoutMs how long the client waits for the reply; 0 if it has not said so
+ * @param timeoutMs how long the client waits for the reply; 0 if that is unknown
  */
 public record WriteOrigin(WriteStamp stamp, int timeoutMs) {
     static final WriteOrigin NONE = new WriteOrigin(WriteStamp.NONE, 0);
 
+    private static final int REPLY_MS_MAX = 300;
+
     public static WriteOrigin of(RequestHeader header) {
-        return new WriteOrigin(header.stamp(), header.timeoutMs());
+        return new WriteOrigin(header.stamp(), header.knownTimeoutMs());
     }
 
-    /** How long the write may wait for a full link. The rest of the timeout is left for its replication. */
-    long waitMsMax() {
-        return timeoutMs > 0 ? timeoutMs / 3 : Long.MAX_VALUE;
+    /** The time in which the write must end. Only Sluice's own clients tell a refusal from a timeout, so they get it early enough to arrive. */
+    long timeLimitMs() {
+        if (timeoutMs == 0) {
+            return Write.UNLIMITED;
+        }
+        return stamp.sender() == 0 ? timeoutMs : timeoutMs - Math.min(timeoutMs / 10, REPLY_MS_MAX);
     }
 }

@@ -18,8 +18,10 @@ public record LinkState(
         long bytesPerSecond,
         long measuredAtMs,
         long lastAnswerMs,
-        PrepareLink.@Nullable Sent oldest) {
-    static final LinkState UNLIMITED = new LinkState(Long.MAX_VALUE, Long.MAX_VALUE, 0, 0, 0, null);
+        PrepareLink.@Nullable Sent oldest,
+        LinkForecast forecast) {
+    static final LinkState UNLIMITED =
+            new LinkState(Long.MAX_VALUE, Long.MAX_VALUE, 0, 0, 0, null, LinkForecast.INSTANT);
 
     /** The same factor as for slow disks. */
     private static final int SLOWER_TIMES = 5;
@@ -27,16 +29,16 @@ public record LinkState(
     /** A large prepare gets the additional time that it needs at 2 Mbit/s. */
     private static final int TRANSFER_BYTES_PER_MS = 250;
 
-    boolean hasBacklog() {
-        return freeBytes <= 0 || oldest != null;
+    LinkState asFull() {
+        return new LinkState(0, shareBytes, bytesPerSecond, measuredAtMs, lastAnswerMs, oldest, forecast);
     }
 
-    LinkState asFull() {
-        return new LinkState(0, shareBytes, bytesPerSecond, measuredAtMs, lastAnswerMs, oldest);
+    LinkState with(LinkForecast other) {
+        return new LinkState(freeBytes, shareBytes, bytesPerSecond, measuredAtMs, lastAnswerMs, oldest, other);
     }
 
     LinkState withoutBatchLimit() {
-        return new LinkState(freeBytes, Long.MAX_VALUE, bytesPerSecond, measuredAtMs, lastAnswerMs, oldest);
+        return new LinkState(freeBytes, Long.MAX_VALUE, bytesPerSecond, measuredAtMs, lastAnswerMs, oldest, forecast);
     }
 
     /** The time up to which the backlog explains why a prepare has no answer. */

@@ -110,6 +110,10 @@ final class Peer {
         return isMember() && answered && !isUnreachable();
     }
 
+    long next() {
+        return next;
+    }
+
     long acked() {
         return acked;
     }

@@ -70,20 +70,31 @@ final class Peers {
         return ackedByAll;
     }
 
-    /** The fullest link for which new writes must wait. Smaller batches would hide a link that alone is slow, and keep its peer in the partition. */
+    /** The first decree that is not yet on its way to every peer that counts for commits. */
+    long firstUnsent() {
+        long first = Long.MAX_VALUE;
+        for (Peer peer : byNode.values()) {
+            first = peer.isCounted() ? Math.min(first, peer.next()) : first;
+        }
+        return first;
+    }
+
+    /** The fullest link for which new writes must wait, with the slowest forecast. Smaller batches would hide a link that alone is slow, and keep its peer in the partition. */
     LinkState bottleneck(Peer.Sender sender, long nowMs) {
         LinkState fullest = LinkState.UNLIMITED;
+        LinkForecast slowest = LinkForecast.INSTANT;
         boolean hasSlowPeer = false;
         for (Peer peer : byNode.values()) {
             // A broken link looks empty.
             LinkState link = peer.isRetrying() ? sender.link(peer.node()).asFull() : sender.link(peer.node());
             if (peer.isCounted() && peer.timeout().staysSlowAlone(nowMs)) {
                 hasSlowPeer = true;
-            } else if (peer.isCounted() && link.freeBytes() < fullest.freeBytes()) {
-                fullest = link;
+            } else if (peer.isCounted()) {
+                fullest = link.freeBytes() < fullest.freeBytes() ? link : fullest;
+                slowest = slowest.orSlower(link.forecast());
             }
         }
-        return hasSlowPeer && fullest.freeBytes() > 0 ? fullest.withoutBatchLimit() : fullest;
+        return (hasSlowPeer && fullest.freeBytes() > 0 ? fullest.withoutBatchLimit() : fullest).with(slowest);
     }
 
     /** True if the partition is better off without the peer: enough other members have much faster links. */

@@ -21,14 +21,25 @@ public final class PrepareLink {
     /** Fewer bytes explain no delay, and say nothing about the rate. */
     private static final long BACKLOG_BYTES_MIN = 8 << 10;
 
+    private static final int DELIVERIES_MAX = 5;
+    private static final long DELIVERY_AGE_MS_MAX = 10_000;
+
+    private record Delivery(long atMs, long bytesPerSecond) {}
+
     private final Deque<Sent> inFlight = new ArrayDeque<>();
+    private final Deque<Delivery> deliveries = new ArrayDeque<>();
+
+    /** The median of the last deliveries, so that an outage does not look like a slow link; 0 if it is unknown. */
+    private long usualBytesPerSecond;
+
     private long lastNumber;
     private long bytesInFlight;
     private double recentBytes;
     private long bytesPerSecond;
     private long measuredAtMs;
     private long lastAnswerMs = Long.MIN_VALUE / 2;
-    private volatile LinkState state = new LinkState(WINDOW_BYTES_MIN, WINDOW_BYTES_MIN, 0, 0, 0, null);
+    private volatile LinkState state =
+            new LinkState(WINDOW_BYTES_MIN, WINDOW_BYTES_MIN, 0, 0, 0, null, LinkForecast.INSTANT);
 
     /**
      * A prepare in flight.
@@ -62,16 +73,15 @@ public final class PrepareLink {
 
     public synchronized Sent onSent(long bytes, long nowMs) {
         bytesInFlight += bytes;
-        long sinceMs = inFlight.isEmpty()
-                ? nowMs
-                : Math.max(lastAnswerMs, inFlight.element().atMs());
-        Sent sent = new Sent(++lastNumber, nowMs, bytes, bytesInFlight, sinceMs);
+        Sent sent = new Sent(++lastNumber, nowMs, bytes, bytesInFlight, deliveringSinceMs(nowMs));
         inFlight.add(sent);
         publish(nowMs);
         return sent;
     }
 
     public synchronized void onAnswered(Sent sent, long nowMs) {
+        long tookMs = nowMs - deliveringSinceMs(nowMs);
+        long bytesBefore = bytesInFlight;
         recentBytes = recentBytes(nowMs);
         lastAnswerMs = nowMs;
         while (!inFlight.isEmpty() && inFlight.element().number() <= sent.number()) {
@@ -84,7 +94,37 @@ public final class PrepareLink {
                 measuredAtMs = nowMs;
             }
         }
+        if (bytesBefore - bytesInFlight >= BACKLOG_BYTES_MIN) {
+            // A prompt answer shows only what was offered, and the link may carry any amount more.
+            long rate =
+                    sent.hasQueued(nowMs) ? 1000 * (bytesBefore - bytesInFlight) / Math.max(1, tookMs) : Long.MAX_VALUE;
+            onDelivery(new Delivery(nowMs, Math.max(1, rate)));
+        }
         publish(nowMs);
+    }
+
+    private void onDelivery(Delivery delivery) {
+        deliveries.add(delivery);
+        while (deliveries.size() > DELIVERIES_MAX
+                || delivery.atMs() - deliveries.element().atMs() > DELIVERY_AGE_MS_MAX) {
+            deliveries.remove();
+        }
+        long[] rates =
+                deliveries.stream().mapToLong(Delivery::bytesPerSecond).sorted().toArray();
+        usualBytesPerSecond = rates.length < 2 ? 0 : rates[rates.length / 2];
+    }
+
+    private long deliveringSinceMs(long nowMs) {
+        return inFlight.isEmpty()
+                ? nowMs
+                : Math.max(lastAnswerMs, inFlight.element().atMs());
+    }
+
+    private LinkForecast forecast(long nowMs) {
+        return usualBytesPerSecond == 0 || nowMs - deliveries.getLast().atMs() > DELIVERY_AGE_MS_MAX
+                ? LinkForecast.INSTANT
+                : new LinkForecast(
+                        deliveringSinceMs(nowMs) + 1000 * bytesInFlight / usualBytesPerSecond, usualBytesPerSecond);
     }
 
     public synchronized void onFailed(Sent sent, long nowMs) {
@@ -108,6 +148,7 @@ public final class PrepareLink {
                 bytesPerSecond,
                 measuredAtMs,
                 lastAnswerMs,
-                oldest != null && oldest.queueBytes() >= BACKLOG_BYTES_MIN ? oldest : null);
+                oldest != null && oldest.queueBytes() >= BACKLOG_BYTES_MIN ? oldest : null,
+                forecast(nowMs));
     }
 }

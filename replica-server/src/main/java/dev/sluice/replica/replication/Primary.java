@@ -338,10 +338,6 @@ final class Primary implements Role, Peer.Sender {
         if (peers.checkTimeouts(this, serves(), nowMs)) {
             effects.add(new Effect.Report());
         }
-        if (!proposals.isEmpty()
-                && (proposals.isLimited() || peers.bottleneck(this, nowMs).hasBacklog())) {
-            effects.addAll(proposals.refuseOverdue(nowMs));
-        }
         effects.addAll(advance(nowMs));
         return new Step(this, effects, "");
     }
@@ -350,7 +346,8 @@ final class Primary implements Role, Peer.Sender {
     private List<Effect> advance(long nowMs) {
         List<Effect> effects = new ArrayList<>();
         commit(effects, nowMs);
-        effects.addAll(proposals.propose(configuration.ballot(), peers.bottleneck(this, nowMs), nowMs));
+        effects.addAll(
+                proposals.propose(configuration.ballot(), peers.bottleneck(this, nowMs), peers.firstUnsent(), nowMs));
         RecentMutations recentMutations = local.recentMutations();
         if (commitPointAtMs >= 0 && nowMs >= commitPointAtMs) {
             commitPointWanted = true;

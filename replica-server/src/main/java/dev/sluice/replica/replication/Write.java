@@ -10,24 +10,25 @@ import org.jspecify.annotations.Nullable;
  * @param token identifies the write in the effects that reply to it
  * @param rows null for an atomic operation that is not evaluated yet
  * @param bytes estimated size of the rows
- * @param waitMsMax how long the write may wait for a full link or a rate limit before it is refused
+ * @param timeLimitMs the time after which its client can no longer use a reply
  */
-public record Write(long token, @Nullable List<RowChange> rows, long bytes, long waitMsMax) {
+public record Write(long token, @Nullable List<RowChange> rows, long bytes, long timeLimitMs) {
+    public static final long UNLIMITED = Integer.MAX_VALUE;
 
     public Write {
         rows = rows == null ? null : List.copyOf(rows);
     }
 
     public Write(long token, List<RowChange> rows) {
-        this(token, rows, bytesOf(rows), Long.MAX_VALUE);
+        this(token, rows, bytesOf(rows), UNLIMITED);
     }
 
     /** Creates an atomic operation. {@link Effect.Evaluate} computes its rows once all earlier mutations are applied. */
     public static Write toBeEvaluated(long token, long bytes) {
-        return new Write(token, null, bytes, Long.MAX_VALUE);
+        return new Write(token, null, bytes, UNLIMITED);
     }
 
-    public Write withWaitMsMax(long ms) {
+    public Write withTimeLimitMs(long ms) {
         return new Write(token, rows, bytes, ms);
     }
 

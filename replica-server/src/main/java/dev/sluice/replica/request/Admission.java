@@ -60,8 +60,12 @@ final class Admission {
 
     /** Rejects or drops a request, according to the verdict. */
     void refuse(Verdict verdict, Responder<?> responder) {
+        refuse(verdict, responder, responder::drop);
+    }
+
+    void refuse(Verdict verdict, Responder<?> responder, Runnable silence) {
         if (verdict == Verdict.SILENCE) {
-            responder.drop();
+            silence.run();
         } else {
             responder.fail(verdict.error());
         }

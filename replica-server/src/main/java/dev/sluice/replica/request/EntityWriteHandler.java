@@ -36,11 +36,12 @@ record EntityWriteHandler(Function<Gpid, Executor> reads, Clock clock) {
                 responder.fail(LimitExceededException.permanent(String.valueOf(e.getMessage())));
                 return;
             }
-            long deadlineMs = header.timeoutMs() > 0 ? clock.nowMs() + header.timeoutMs() : Long.MAX_VALUE;
+            long deadlineMs = header.knownTimeoutMs() > 0 ? clock.nowMs() + header.knownTimeoutMs() : Long.MAX_VALUE;
             WriteHandlers.Demand demand = new WriteHandlers.Demand(
                     operations.isEmpty() ? header.partitionHash() : hashOf(operations.get(0)),
                     operations.size(),
-                    operations.stream().anyMatch(EntityOperations::addsData));
+                    operations.stream().anyMatch(EntityOperations::addsData),
+                    false);
             WriteHandlers.Admitted admitted = writes.admit(demand, header, request, responder);
             if (admitted != null) {
                 write(admitted, WriteOrigin.of(header), operations, deadlineMs, responder);

@@ -35,8 +35,13 @@ final class RequestThrottler {
      */
     @Nullable
     Replica find(Gpid gpid, Responder<?> responder) {
+        return find(gpid, responder, responder::drop);
+    }
+
+    @Nullable
+    Replica find(Gpid gpid, Responder<?> responder, Runnable silence) {
         if (deniesClients.getAsBoolean()) {
-            responder.drop();
+            silence.run();
             return null;
         }
         Replica replica = replicas.find(gpid);

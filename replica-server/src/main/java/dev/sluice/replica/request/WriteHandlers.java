@@ -1,5 +1,6 @@
 package dev.sluice.replica.request;
 
+import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.data.PartitionHash;
 import dev.sluice.common.data.StoredKey;
@@ -83,9 +84,10 @@ final class WriteHandlers {
     <Q extends TBase<?, ?>, R extends TBase<?, ?>> void on(
             RpcHandlers handlers, RequestKind kind, Rpc<Q, R> rpc, ToLongFunction<Q> keyHash, Writing<Q, R> writing) {
         boolean addsData = kind != RequestKind.REMOVE && kind != RequestKind.MULTI_REMOVE;
+        boolean isRepeatable = !addsData || kind == RequestKind.PUT || kind == RequestKind.MULTI_PUT;
         handlers.on(rpc, Access.CLIENTS, (caller, header, request, responder) -> {
-            Admitted admitted =
-                    admit(new Demand(keyHash.applyAsLong(request), 1, addsData), header, request, responder);
+            Admitted admitted = admit(
+                    new Demand(keyHash.applyAsLong(request), 1, addsData, isRepeatable), header, request, responder);
             if (admitted != null) {
                 Replica replica = admitted.replica();
                 gates.applyVerdict(replica, admitted.throttled(), responder, false, () -> {
@@ -97,7 +99,7 @@ final class WriteHandlers {
     }
 
     /** What admission needs to know of a request. Throttles count each of its {@code writes}. */
-    record Demand(long keyHash, int writes, boolean addsData) {}
+    record Demand(long keyHash, int writes, boolean addsData, boolean isRepeatable) {}
 
     /** A write that may proceed. The caller applies the delay of {@code throttled}. */
     record Admitted(Replica replica, AppRules rules, Throttle.Verdict throttled) {}
@@ -105,14 +107,19 @@ final class WriteHandlers {
     /** Returns null if the request is refused. */
     @Nullable
     Admitted admit(Demand demand, RequestHeader header, Object request, Responder<?> responder) {
-        Replica replica = gates.find(header.gpid(), responder);
+        // Sluice's client waits its whole timeout for one attempt of a put or remove, which then could not outlast a
+        // short denial.
+        Runnable silence = header.stamp().sender() != 0 && demand.isRepeatable()
+                ? () -> responder.fail(ErrorCode.ERR_TIMEOUT)
+                : responder::drop;
+        Replica replica = gates.find(header.gpid(), responder, silence);
         if (replica == null) {
             return null;
         }
         PartitionThrottles gate = gates.of(replica);
         Admission.Verdict verdict = admission.ofWrite(replica.view(), gate.rules(), header, demand.keyHash());
         if (verdict != Admission.Verdict.SERVE) {
-            admission.refuse(verdict, responder);
+            admission.refuse(verdict, responder, silence);
             return null;
         }
         Optional<String> overQuota = quotaAdvice.apply(header.gpid().appId());

@@ -34,14 +34,15 @@ final class BusyLinksTest extends ScriptedGroup {
     }
 
     @ParameterizedTest
-    @CsvSource({"true, 900,", "true, 1200, ERR_CAPACITY_EXCEEDED", "false, 1200,"})
-    void aWriteIsRefusedOnlyAfterALongWaitForAFullLink(boolean isFull, long waitMs, @Nullable ErrorCode reply) {
+    @CsvSource({"true, 1025,", "true, 1030, ERR_CAPACITY_EXCEEDED", "false, 1025,", "false, 1030, ERR_CAPACITY_EXCEEDED"
+    })
+    void aWriteIsRefusedOnlyAtTheEndOfItsTime(boolean isFull, long waitMs, @Nullable ErrorCode reply) {
         if (isFull) {
             congest(b, c);
         }
         a.to(b).hold();
         a.writeRows(4);
-        Request impatient = a.write("x", 1_000);
+        Request impatient = a.write("x", 1_030);
         a.publish();
 
         pass(waitMs);
@@ -50,6 +51,38 @@ final class BusyLinksTest extends ScriptedGroup {
         a.to(b).release();
         a.to(c).release();
         assertThat(a.rows()).contains("4", "load").hasSize(reply == null ? 6 : 5);
+    }
+
+    /** The links need another 18 s. */
+    @ParameterizedTest
+    @CsvSource({"10000, ERR_CAPACITY_EXCEEDED", "30000,"})
+    void aWriteThatTheLinksWouldDeliverTooLateIsNotSent(long timeLimitMs, @Nullable ErrorCode reply) {
+        congest(b, c);
+        drain(2, b, c);
+
+        Request write = a.write("x", timeLimitMs);
+        drain(4, b, c);
+        assertThat(write.reply).isNull();
+        drain(1, b, c);
+
+        assertThat(write.reply).isEqualTo(reply);
+        assertThat(a.logged()).hasSize(reply == null ? 1 : 0);
+    }
+
+    @Test
+    void aWriteThatHasWaitedIsSentIfTheLinksRecover() {
+        congest(b, c);
+        drain(2, b, c);
+        Request write = a.write("x", 10_000);
+        drain(4, b, c);
+
+        backlogs.forEach((receiver, backlog) -> {
+            backlog.forEach(sent -> linkTo(receiver.address).onAnswered(sent, nowMs()));
+            a.to(receiver).release();
+        });
+        pass(100);
+
+        assertThat(write.reply).isEqualTo(ErrorCode.ERR_OK);
     }
 
     @Test

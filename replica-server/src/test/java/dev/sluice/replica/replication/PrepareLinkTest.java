@@ -21,6 +21,30 @@ final class PrepareLinkTest {
         assertThat(link.state().freeBytes()).isBetween(bytesMin, bytesMax);
     }
 
+    /** The durations are those of successive prepares of 100 KB. */
+    @ParameterizedTest
+    @CsvSource({
+        "500 500, 5000",
+        "10 10 500 500 500, 5000",
+        "500 500 3000, 5000",
+        "3000, 0",
+        "10 3000, 0",
+        "200 200 200, 0",
+        "500 500 500 500 500 10 10 10, 0"
+    })
+    void onlyALinkThatKeepsQueueingIsForecastToBeSlow(String durationsMs, long megabyteMs) {
+        long nowMs = 0;
+        for (String durationMs : durationsMs.split(" ", -1)) {
+            PrepareLink.Sent sent = link.onSent(100_000, nowMs);
+            nowMs += Long.parseLong(durationMs);
+            link.onAnswered(sent, nowMs);
+        }
+        assertThat(link.state().forecast().earliestMs(1_000_000, nowMs)).isEqualTo(nowMs + megabyteMs);
+
+        link.onSent(10, nowMs + 11_000);
+        assertThat(link.state().forecast()).isEqualTo(LinkForecast.INSTANT);
+    }
+
     @Test
     void anIdleLinkForgetsItsWindow() {
         link.onAnswered(link.onSent(10_000_000, 0), 10);

@@ -308,12 +308,12 @@ abstract class ScriptedGroup {
         }
 
         Request write(String row) {
-            return write(row, Long.MAX_VALUE);
+            return write(row, Write.UNLIMITED);
         }
 
-        Request write(String row, long waitMsMax) {
-            return request(
-                    token -> role.onWrite(writeOf(token, row).withWaitMsMax(waitMsMax), nowMs, token + clockOffsetUs));
+        Request write(String row, long timeLimitMs) {
+            return request(token ->
+                    role.onWrite(writeOf(token, row).withTimeLimitMs(timeLimitMs), nowMs, token + clockOffsetUs));
         }
 
         /** Writes the rows 1 to {@code count}. */
