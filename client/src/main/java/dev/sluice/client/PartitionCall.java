@@ -268,10 +268,12 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
         int silenceMs = harmlessTwice
                 ? context.options().silenceMs()
                 : context.options().attemptTimeoutMs();
-        CompletableFuture<R> answer = context.rpc().call(server, code, header, request, silenceMs, () -> {
-            onSilence(attempt, place);
-            leaveIfDead(attempt, snapshot, place, server);
-        });
+        CompletableFuture<R> answer = !harmlessTwice && silenceMs >= timeout
+                ? context.rpc().call(server, code, header, request)
+                : context.rpc().call(server, code, header, request, silenceMs, () -> {
+                    onSilence(attempt, place);
+                    leaveIfDead(attempt, snapshot, place, server);
+                });
         FutureCallbacks.run(answer, (reply, failure) -> {
             if (hedged != null) {
                 hedged.onOutcome(server, failure);
