@@ -320,7 +320,7 @@ class TestCommandTest {
         List<String> command =
                 List.of(Path.of("../.ci/logs").toAbsolutePath().toString(), home.toString(), "logs.tar.gz");
         assertThat(launch(command).code).as("after a failed build").isZero();
-        List<String> logs = List.of("junit-1/cluster/meta-1.log", "tmp.a.failed/junit-2/host:1/replica 1.log");
+        List<String> logs = List.of("junit-1/cluster/meta-1.log", "tmp.a.failed/junit-2/host:1/replica 1.log.2");
         List<String> others = List.of("junit-1/log/0000000001.log", "junit-1/server.key", "other/server.log");
         for (String file : Stream.concat(logs.stream(), others.stream()).toList()) {
             Files.createDirectories(home.resolve(file).getParent());
