@@ -54,20 +54,25 @@ final class Entities {
 
     private final Map<Moment, List<Entity>> byMoment = new EnumMap<>(Moment.class);
 
-    Entities(Random random) {
+    Entities(Random random, Operation operation) {
+        // A backfill adds nothing to the entities that earlier operations have written or deleted.
+        int newPercent = operation == Operation.BEHIND ? 75 : 10;
         List<String> ids = new ArrayList<>(ids());
         Collections.shuffle(ids, random);
         for (Moment moment : Moment.values()) {
             List<Entity> entities = new ArrayList<>();
             for (int variant = 0; variant < moment.entitiesPerRecord; variant++) {
                 for (Loaded loaded : Loaded.values()) {
-                    entities.add(new Entity(ids.remove(ids.size() - 1), loaded, variant));
+                    String known = ids.remove(ids.size() - 1);
+                    String id = random.nextInt(100) < newPercent ? known + "-" + random.nextInt(1_000_000) : known;
+                    entities.add(new Entity(id, loaded, variant));
                 }
             }
             byMoment.put(moment, entities);
         }
     }
 
+    /** The ids that most operations share. */
     static List<String> ids() {
         int count = 0;
         for (Moment moment : Moment.values()) {

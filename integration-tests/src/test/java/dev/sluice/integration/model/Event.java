@@ -7,7 +7,7 @@ import java.io.IOException;
 
 /** What happens while the operations are stopped. An event acts first on the cluster, and then on each app. */
 enum Event {
-    /** Rows expire, the retention of the kept generations ends, and the replicas compact. */
+    /** Rows expire, the retentions of the kept generations and of the write history end, and the replicas compact. */
     TIME_PASSES {
         @Override
         void hit(StoppedApp app) {
@@ -39,6 +39,15 @@ enum Event {
         void hit(StoppableCluster cluster) throws IOException {
             cluster.crash(SECONDARY);
             cluster.wipe(SECONDARY);
+            cluster.start(SECONDARY);
+        }
+    },
+    /** A secondary crashes, and returns without its staged files. */
+    FILES_LOST {
+        @Override
+        void hit(StoppableCluster cluster) throws IOException {
+            cluster.crash(SECONDARY);
+            cluster.deleteStagedFiles(SECONDARY);
             cluster.start(SECONDARY);
         }
     },
@@ -92,12 +101,15 @@ enum Event {
         return this == OUTAGE ? SERVERS - 1 : SERVERS;
     }
 
+    private boolean interruptsPrimary() {
+        return this == DROP_AND_RECALL || this == HANDOVER || this == FAILOVER || this == ALL_SERVERS_CRASH;
+    }
+
     /** True if the event removes what stops the operation, which then continues by itself. */
     boolean releases(Operation operation, Stop stop) {
         return switch (stop) {
             case STAGED -> operation.isRollback() && (this == META_RESTART || this == ALL_SERVERS_CRASH);
-            case PREPARED ->
-                this == DROP_AND_RECALL || this == HANDOVER || this == FAILOVER || this == ALL_SERVERS_CRASH;
+            case PREPARED -> interruptsPrimary();
             default -> false;
         };
     }

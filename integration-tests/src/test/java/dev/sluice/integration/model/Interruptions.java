@@ -145,7 +145,7 @@ final class Interruptions implements AutoCloseable {
             }
         } catch (ExecutionException e) {
             LOG.error("A case has failed", e);
-            throw new AssertionError(e.getMessage(), e);
+            throw new AssertionError(e.getCause());
         }
     }
 

@@ -27,9 +27,13 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** An app of one partition with its model. It outlives its operations, so each one starts from what the earlier ones have left. */
 final class ModelledApp {
+    static final String HISTORY_ENV = "replica.keep_writes_seconds";
+    static final String HISTORY_SECONDS = "86400";
+
     final String name;
     final int id;
     final Random random;
@@ -53,8 +57,8 @@ final class ModelledApp {
         this.allowsBehind = allowsBehind;
         admin = cluster.admin();
         random = new Random(seed);
-        Map<String, String> envs = Map.of(
-                "rocksdb.allow_ingest_behind", Boolean.toString(allowsBehind), "replica.keep_writes_seconds", "86400");
+        Map<String, String> envs =
+                Map.of("rocksdb.allow_ingest_behind", Boolean.toString(allowsBehind), HISTORY_ENV, HISTORY_SECONDS);
         id = admin.createApp(name, 1, SERVERS, envs, true);
         writers = new Writers(cluster, name, model, random);
     }
@@ -77,7 +81,9 @@ final class ModelledApp {
         // A guarded replace is refused until the guarded writes are discarded.
         boolean mustDiscard = operation == Operation.REPLACE_GUARDED;
         while (mustDiscard || !isReadyFor(operation)) {
-            Run run = plan(Operation.REPLACE_DISCARDING, new Export(new Entities(random), random, 0, true));
+            Run run = plan(
+                    Operation.REPLACE_DISCARDING,
+                    new Export(new Entities(random, Operation.REPLACE_DISCARDING), random, 0, true));
             run.start(false);
             awaitEnd(BulkLoadStatus.BLS_SUCCEED);
             run.applyToModel();
@@ -163,7 +169,10 @@ final class ModelledApp {
     /** Compares what Java and Redis clients read with the model. */
     void verifyReads() throws IOException {
         Map<String, String> expected = model.rows();
-        List<String> ids = Entities.ids();
+        List<String> ids = Stream.concat(
+                        Entities.ids().stream(), expected.keySet().stream().map(key -> key.split("\t", -1)[0]))
+                .distinct()
+                .toList();
         Map<String, String> found = new TreeMap<>();
         try (RespClient redis = new RespClient(cluster.gatewayPort())) {
             List<RespClient.Value> replies = redis.pipeline(ids.stream()

@@ -16,8 +16,4 @@ enum Stop {
     boolean isDecided() {
         return compareTo(PREPARED) >= 0;
     }
-
-    boolean isLogged() {
-        return compareTo(COMMITTED) >= 0;
-    }
 }

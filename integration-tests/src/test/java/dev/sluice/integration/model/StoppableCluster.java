@@ -19,11 +19,13 @@ import dev.sluice.meta.state.Partition;
 import dev.sluice.testing.Leases;
 import dev.sluice.wire.admin.ConfigType;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
+import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
 
 /** One meta server and three replica servers with {@link EngineGates}, in this process. Every server has a replica of every app. */
@@ -162,7 +164,22 @@ final class StoppableCluster implements AutoCloseable {
     }
 
     void wipe(int server) throws IOException {
-        new LocalFileSystem().deleteTree(onebox.layout().directory().resolve("replica-" + (server + 1)));
+        new LocalFileSystem().deleteTree(diskOf(server));
+    }
+
+    void deleteStagedFiles(int server) throws IOException {
+        List<Path> directories;
+        try (Stream<Path> all = Files.walk(diskOf(server))) {
+            directories = all.filter(path -> path.endsWith("load")).toList();
+        }
+        assertThat(directories).isNotEmpty();
+        for (Path directory : directories) {
+            new LocalFileSystem().deleteTree(directory);
+        }
+    }
+
+    private Path diskOf(int server) {
+        return onebox.layout().directory().resolve("replica-" + (server + 1));
     }
 
     void start(int server) throws IOException {

@@ -39,6 +39,7 @@ final class StoppedApp implements AutoCloseable {
     private final WaitingClient duringPublish;
 
     private ModelledApp.@Nullable Run run;
+    private @Nullable OpenScan scan;
     private boolean isCanceled;
     private boolean isInModel;
 
@@ -58,7 +59,7 @@ final class StoppedApp implements AutoCloseable {
         // A stopped preparation occupies one of the six publish threads of its server, so two servers share the
         // primaries.
         primary = List.of(Operation.values()).indexOf(operation) % StoppableCluster.SECONDARY;
-        entities = new Entities(app.random);
+        entities = new Entities(app.random, operation);
         blocked = new WaitingClient(cluster, app.name, entities.at(Moment.BLOCKED));
         successor = new WaitingClient(cluster, app.name, entities.at(Moment.ABANDONED));
         duringPublish = new WaitingClient(cluster, app.name, entities.at(Moment.DURING_PUBLISH));
@@ -72,9 +73,9 @@ final class StoppedApp implements AutoCloseable {
         app.writers.write(entities, Moment.BEFORE_EXPORT, mayGuard);
         boolean expires = event == Event.TIME_PASSES;
         long exportExpiry = expires ? Instant.now().getEpochSecond() + TTL_SECONDS : 0;
-        // What a backfill adds depends on whether a row expires before the publish is logged, which is then left to
+        // What a backfill adds depends on whether a row expires before the decision, which is then left to
         // chance.
-        boolean isRace = expires && operation == Operation.BEHIND && stop.isLogged();
+        boolean isRace = expires && operation == Operation.BEHIND && stop.isDecided();
         run = app.plan(operation, new Export(entities, app.random, exportExpiry, !isRace));
         app.writers.write(entities, Moment.SINCE_EXPORT, mayGuard);
         if (expires) {
@@ -137,6 +138,7 @@ final class StoppedApp implements AutoCloseable {
             app.verifyReads();
             app.verifyReplicas(event.members());
             app.writers.write(entities, Moment.AFTER_EVENT, !blocksRedis());
+            scan = new OpenScan(cluster.table(app.name), app.model.rows());
         }
     }
 
@@ -160,11 +162,15 @@ final class StoppedApp implements AutoCloseable {
         cluster.gates.remove(app.id);
         cluster.awaitMembers(app.id, SERVERS);
         if (event == Event.TIME_PASSES) {
+            admin.setAppEnvs(app.name, Map.of(ModelledApp.HISTORY_ENV, ModelledApp.HISTORY_SECONDS));
             app.endRetention();
         }
         app.verifyReads();
         app.verifyReplicas(SERVERS);
         app.verifyGenerations();
+        if (scan != null) {
+            scan.finish();
+        }
         if (event == Event.TIME_PASSES) {
             admin.deleteAppEnvs(app.name, List.of(RETENTION));
         }
@@ -173,11 +179,11 @@ final class StoppedApp implements AutoCloseable {
     // ---- The events of an app
 
     void letTimePass() {
-        admin.setAppEnvs(app.name, Map.of(RETENTION, "0"));
+        admin.setAppEnvs(app.name, Map.of(RETENTION, "0", ModelledApp.HISTORY_ENV, "1"));
         if (stop != Stop.COMMITTED) {
             writeExpiring(2, 1);
         }
-        // The replicas check the retention and remove expired rows every second.
+        // The replicas check the retentions and remove expired rows every second.
         long checkedSeconds = Math.max(expirySeconds, Instant.now().getEpochSecond() + 1) + 2;
         eventually().until(() -> Instant.now().getEpochSecond() >= checkedSeconds);
         admin.startManualCompaction(app.name, CompactionOptions.DEFAULTS.withBottommost());

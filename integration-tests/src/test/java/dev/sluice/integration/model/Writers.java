@@ -51,6 +51,30 @@ final class Writers {
             batch.add(entity.id(), Entities.FIELDS.get(random.nextInt(2)), random.nextInt(KINDS));
         }
         batch.finish();
+        if (mayGuard) {
+            incrementConcurrently(entities.at(Moment.ALWAYS).get(0).id());
+        }
+    }
+
+    /** Every increment must see all those before it, whichever client has sent them. */
+    private void incrementConcurrently(String id) throws IOException {
+        long before = Long.parseLong(model.rows().getOrDefault(id, "0"));
+        List<Long> sums = new ArrayList<>();
+        try (RespClient one = new RespClient(cluster.gatewayPort());
+                RespClient other = new RespClient(cluster.gatewayPort())) {
+            List<RespClient> clients = List.of(one, other);
+            for (RespClient client : clients) {
+                client.sendRaw("HINCRBY " + app + ":" + id + " " + SequenceCluster.FIELD + " 1\r\n");
+            }
+            sums.add(table.incr(bytes(id), SequenceCluster.SORT_KEY, 1).join());
+            for (RespClient client : clients) {
+                sums.add(Long.parseLong(client.read().text()));
+            }
+        }
+        assertThat(sums)
+                .as("concurrent increments of %s", id)
+                .containsExactlyInAnyOrder(before + 1, before + 2, before + 3);
+        model.put(id, Long.toString(before + 3));
     }
 
     /** Writes rows that the model counts as expired at once, so nothing may be compared before their TTL has ended. */
@@ -84,6 +108,11 @@ final class Writers {
             boolean isRedis = mayGuard && random.nextBoolean();
             String key = Entities.keyOf(id, field);
             int number = random.nextInt(1_000_000);
+            if (isRedis && random.nextInt(4) == 0) {
+                // The write behind it must not overtake this read.
+                commands.add(List.of("HGET", app + ":" + id, field));
+                replies.add("$" + before.getOrDefault(key, "-1"));
+            }
             if (kind == 0) {
                 String value = Integer.toString(number);
                 model.put(key, value);
