@@ -66,6 +66,12 @@ final class FakeTable implements RpcClient {
     /** The requested entities of batch reads, and all other read requests. */
     long reads;
 
+    /** The fence of each write request, in the order of arrival. */
+    final List<Long> fences = new ArrayList<>();
+
+    /** The reads that have arrived at a secondary. */
+    long backupReads;
+
     long readDelayMs;
     boolean isThrottled;
     boolean isOverQuota;
@@ -112,7 +118,9 @@ final class FakeTable implements RpcClient {
                 ? 1
                 : hashKeysOf(request).count();
         WriteEntitiesResponse written = new WriteEntitiesResponse();
+        backupReads += header.backupRequest() ? 1 : 0;
         if (request instanceof WriteEntitiesRequest write) {
+            fences.add(header.stamp().fence());
             if (isOverQuota && write.getOperations().stream().anyMatch(EntityOperations::addsData)) {
                 return CompletableFuture.failedFuture(new RpcException(ErrorCode.ERR_DISK_INSUFFICIENT, "quota"));
             }
@@ -152,6 +160,7 @@ final class FakeTable implements RpcClient {
             reply.addToPartitions(new PartitionConfiguration()
                     .setPid(Wire.gpid(new Gpid(1, i)))
                     .setBallot(1)
+                    .setSecondaries(List.of(Wire.address(new HostPort("127.0.0.1", 3 - i))))
                     .setPrimary(Wire.address(new HostPort("127.0.0.1", 2 + i))));
         }
         return reply;

@@ -68,10 +68,15 @@ final class SimulatedGateway implements EventLoop, AutoCloseable {
     }
 
     SimulatedGateway(FlowControl.Limits limits, long bytesMax, boolean allowsWrites, int writeTimeoutMs) {
+        this(limits, bytesMax, allowsWrites, writeTimeoutMs, 0);
+    }
+
+    SimulatedGateway(
+            FlowControl.Limits limits, long bytesMax, boolean allowsWrites, int writeTimeoutMs, int hedgeDelayMs) {
         flow = new FlowControl(limits, bytesMax, this);
         SluiceClient client =
                 VirtualTimeClients.create(FakeTable.META, table, RedisGateway.clientOptions(TIMEOUT_MS), this);
-        Keyspace keyspace = new Keyspace(client, new SharedRoutes(client), "", 0);
+        Keyspace keyspace = new Keyspace(client, new SharedRoutes(client), "", hedgeDelayMs);
         Commands commands = allowsWrites
                 ? Commands.withWrites(keyspace, new Cursors(), new KeyCount(this), this, () -> {})
                 : new Commands(keyspace, new Cursors(), new KeyCount(this), this);
