@@ -242,7 +242,7 @@ public final class OneNode implements Replicas.Listener {
         return made;
     }
 
-    private LoadTarget loadTarget(Gpid gpid) {
+    LoadTarget loadTarget(Gpid gpid) {
         return Objects.requireNonNull(loadTargets.get(gpid));
     }
 
