@@ -331,7 +331,7 @@ final class MemberDriver implements ReplicaLoads {
         slot.request(
                 isAwaited(order) ? LoadWorkers.AWAITED_PRIORITY : order.priority(),
                 () -> applyOutcome(load.onWork(MemberState::onSlot), "download slot acquired"),
-                () -> applyOutcome(load.onWork(MemberState::onYield), "yielding to a higher priority"),
+                () -> applyOutcome(load.onWork(MemberState::onYield), "yielding the download slot"),
                 progressReporter::reportIfObstacleChanged);
     }
 

@@ -5,6 +5,7 @@ import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.time.Clock;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -14,11 +15,12 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Limits how many replicas of this node download or write a checkpoint concurrently. Waiters of all apps share one queue, ordered by
- * priority and then by arrival. Holders are asked to yield to waiters of a higher priority. To prevent starvation, the first in the queue
- * gets a turn once it has been overtaken for {@link #OVERTAKEN_MS_MAX}.
+ * priority and then by arrival. Holders are asked to yield to waiters of a higher priority, and to a lower limit. To prevent
+ * starvation, the first in the queue gets a turn once it has been overtaken for {@link #OVERTAKEN_MS_MAX}.
  *
  * <p>A holder that makes no progress, because its store hangs or keeps failing, is <em>stalled</em>. Its slot is lent to other apps, so one
  * app never blocks another. If it resumes while all slots are in use, it returns to the head of the queue. No app holds more than the limit
@@ -83,7 +85,7 @@ public final class TransferSlots {
      * @param priority higher priorities are served first
      */
     public Ticket acquire(int appId, String holder, int priority, Runnable onGranted) {
-        return acquire(appId, holder, priority, false, onGranted, () -> {});
+        return acquireIn("", appId, holder, priority, onGranted);
     }
 
     /**
@@ -99,7 +101,7 @@ public final class TransferSlots {
 
     /** Requests a slot for work that cannot be abandoned. Holders that hang in one directory do not keep their app from using another. */
     public Ticket acquireIn(String directory, int appId, String holder, int priority, Runnable onGranted) {
-        return enqueue(new Ticket(appId, directory, holder, priority, onGranted, () -> {}), false);
+        return enqueue(new Ticket(appId, directory, holder, priority, onGranted, null), false);
     }
 
     private Ticket enqueue(Ticket ticket, boolean hasYielded) {
@@ -110,7 +112,7 @@ public final class TransferSlots {
         return ticket;
     }
 
-    /** Changes the number of slots. An increase starts waiters immediately; a decrease lets running transfers finish. */
+    /** Changes the number of slots. An increase starts waiters immediately; after a decrease, the excess holders yield if they can. */
     public void setLimit(int limit) {
         synchronized (this) {
             this.limit = requireLimit(limit);
@@ -223,8 +225,12 @@ public final class TransferSlots {
             if (waiting.isEmpty()) {
                 turnAtMs = NEVER;
             }
+            shedExcess(stalled);
             chooseYielders(heldMax, stalled);
-            held.stream().filter(ticket -> ticket.mustYield).forEach(ticket -> callbacks.add(ticket.onYield));
+            held.stream()
+                    .filter(ticket -> ticket.mustYield)
+                    .flatMap(ticket -> Stream.ofNullable(ticket.onYield))
+                    .forEach(callbacks::add);
         }
         callbacks.forEach(Runnable::run);
     }
@@ -237,7 +243,7 @@ public final class TransferSlots {
             }
             ticket.isLent = false;
             held.remove(ticket);
-            // A limit of 0 lets a running transfer finish.
+            // Under a limit of 0, work that cannot yield must be able to finish.
             if (held.stream().filter(other -> !other.isLent).count() < Math.max(1, limit)) {
                 held.add(ticket);
             } else {
@@ -267,6 +273,18 @@ public final class TransferSlots {
         ticket.progressAtMs = nowMs;
         waiting.remove(ticket);
         held.add(ticket);
+    }
+
+    /** Marks the holders above the limit: the lowest priority first, and of those the latest. */
+    private void shedExcess(List<Ticket> stalled) {
+        List<Ticket> staying = new ArrayList<>(held);
+        staying.removeIf(ticket -> stalled.contains(ticket) || (ticket.mustYield && ticket.canYield()));
+        Collections.reverse(staying);
+        staying.stream()
+                .filter(Ticket::canYield)
+                .sorted(BY_PRIORITY)
+                .limit(Math.max(0, staying.size() - limit))
+                .forEach(ticket -> ticket.mustYield = true);
     }
 
     /** Marks as many holders as the waiters of higher priorities need, lowest priority first. A slot counts until it is released. */
@@ -320,7 +338,9 @@ public final class TransferSlots {
         private final String holder;
         private final int priority;
         private final Runnable onGranted;
-        private final Runnable onYield;
+        /** Null for work that cannot be abandoned. */
+        private final @Nullable Runnable onYield;
+
         private boolean mustYield;
         private long yieldsFromMs;
         private volatile State state = State.WAITING;
@@ -329,7 +349,13 @@ public final class TransferSlots {
 
         private volatile long progressAtMs;
 
-        private Ticket(int appId, String directory, String holder, int priority, Runnable onGranted, Runnable onYield) {
+        private Ticket(
+                int appId,
+                String directory,
+                String holder,
+                int priority,
+                Runnable onGranted,
+                @Nullable Runnable onYield) {
             this.directory = directory;
             this.onYield = onYield;
             this.appId = appId;
@@ -340,6 +366,10 @@ public final class TransferSlots {
 
         public String holder() {
             return holder;
+        }
+
+        private boolean canYield() {
+            return onYield != null;
         }
 
         /** Records that the holder has transferred bytes. */

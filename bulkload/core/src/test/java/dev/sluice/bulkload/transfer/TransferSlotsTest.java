@@ -80,7 +80,38 @@ class TransferSlotsTest {
     }
 
     @Test
-    void loweringTheLimitLetsRunningOnesFinish() {
+    void loweringTheLimitAsksExactlyTheExcessHoldersToYield() {
+        TransferSlots slots = slots(5);
+        Set<String> asked = new TreeSet<>();
+        for (String holder : List.of("first", "second", "third", "urgent")) {
+            int priority = holder.equals("urgent") ? 9 : 0;
+            tickets.put(holder, slots.acquire(1, holder, priority, false, () -> {}, () -> asked.add(holder)));
+        }
+        slots.acquireIn("backups", 2, "upload", 0, () -> {});
+
+        slots.setLimit(4);
+        pass(slots, 1_000);
+        assertThat(asked).containsExactly("third");
+        slots.setLimit(2);
+        assertThat(asked).containsExactly("first", "second", "third");
+        slots.setLimit(0);
+        assertThat(asked).contains("urgent");
+    }
+
+    @Test
+    void aLentSlotIsNoExcess() {
+        TransferSlots slots = slots(1);
+        tickets.put("hung", slots.acquire(1, "hung", 0, false, () -> {}, () -> release("hung")));
+        time.advance(StorePolicy.STALL_MS);
+        tickets.put("active", slots.acquire(2, "active", 0, false, () -> {}, () -> release("active")));
+
+        pass(slots, 1_000);
+
+        assertThat(slots.inUse()).isEqualTo(2);
+    }
+
+    @Test
+    void loweringTheLimitLetsWorkThatCannotYieldFinish() {
         TransferSlots slots = slots(3);
         acquire(slots, "a", "b", "c", "d");
         slots.setLimit(1);
