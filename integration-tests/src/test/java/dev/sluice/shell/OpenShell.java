@@ -18,8 +18,12 @@ public final class OpenShell {
     public record Result(int code, String output) {}
 
     public OpenShell(SluiceClient client) {
+        this(client, false);
+    }
+
+    public OpenShell(SluiceClient client, boolean isTerminal) {
         PrintWriter writer = new PrintWriter(output);
-        shell = new Shell(new ShellSession(client, writer, writer, false, false, ZoneOffset.UTC));
+        shell = new Shell(new ShellSession(client, writer, writer, false, isTerminal, ZoneOffset.UTC));
     }
 
     /** Runs a line as {@code sluice shell -a APP -c LINE} does. */

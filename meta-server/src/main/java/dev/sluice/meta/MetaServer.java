@@ -249,6 +249,7 @@ public final class MetaServer implements AutoCloseable {
                 events::failedLoads);
         Settings settings = new Settings(config);
         StandardCommands.register(remote, settings, metrics, loop);
+        remote.registerOptions(settings, "meta.", "meta.lb.");
         AccessDenialLog denials = new AccessDenialLog();
         metrics.counter("denied_calls", "Calls that were denied because the caller is not authorized.", denials::count);
         RpcAuthorizer guard = RpcAuthorizer.of(

@@ -284,6 +284,7 @@ public final class ReplicaServer implements AutoCloseable {
         metrics.describeWith(new PegasusReplicaMetrics(wired.replicas(), disks, engines));
         Settings settings = new Settings(config);
         StandardCommands.register(commands, settings, metrics, clock);
+        commands.registerOptions(settings, "replica.");
         CommandHandler.register(handlers, commands, commandThreads);
         NoAuthentication.register(handlers);
         HttpRoutes routes = new HttpRoutes();

@@ -3,13 +3,20 @@ package dev.sluice.common.command;
 import dev.sluice.common.config.Config;
 import dev.sluice.common.config.ConfigException;
 import dev.sluice.common.config.Option;
+import dev.sluice.common.config.Settings;
+import dev.sluice.common.config.Settings.Change;
+import dev.sluice.common.config.Settings.Setting;
+import dev.sluice.common.config.ValueType;
 import dev.sluice.common.text.Secrets;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,6 +30,10 @@ public final class RemoteCommands {
     private static final String OK = "ok";
 
     private final Map<String, Command> commands = new ConcurrentSkipListMap<>();
+    /** Names that {@code help} does not list. */
+    private final Map<String, Command> unlisted = new ConcurrentHashMap<>();
+
+    private final Map<String, Supplier<Map<String, Object>>> remarksByOption = new ConcurrentHashMap<>();
     private volatile Supplier<Map<String, String>> moreInfo = Map::of;
 
     /** Executes a command on the calling thread. It should not block for longer than the client's timeout (5 s). */
@@ -65,6 +76,7 @@ public final class RemoteCommands {
     public <T extends Number> RemoteCommands registerNumber(
             String name, Config config, Option<T> option, Supplier<Map<String, Object>> remarks) {
         String help = "[" + option.expected() + " | DEFAULT] - " + option.doc() + FOR_THE_CLUSTER + " " + option.name();
+        remarksByOption.put(option.name(), remarks);
         return register(name, help, arguments -> number(name, config, option, arguments, remarks));
     }
 
@@ -74,9 +86,52 @@ public final class RemoteCommands {
         return register(name, help, arguments -> bool(name, config, option, arguments));
     }
 
+    /**
+     * Makes the name of each mutable option a command that reads and sets it, with underscores or hyphens. The name may follow the option's
+     * section or one of the server's prefixes. A registered command of the same name wins.
+     */
+    public void registerOptions(Settings settings, String... prefixes) {
+        for (Setting setting : settings.all()) {
+            if (setting.mutable()) {
+                Command command = new Command(
+                        "[" + setting.expected() + "] - " + setting.doc() + FOR_THE_CLUSTER + " " + setting.name(),
+                        arguments -> option(settings, setting, arguments));
+                Stream.concat(Stream.of("", setting.section() + "."), Stream.of(prefixes))
+                        .forEach(prefix -> unlisted.put(prefix + setting.name(), command));
+            }
+        }
+    }
+
+    private String option(Settings settings, Setting setting, List<String> arguments) {
+        String name = setting.name();
+        if (arguments.size() > 1) {
+            return error("ERR: " + name + " takes one value, but got " + arguments.size() + ": expected "
+                    + setting.expected());
+        }
+        for (String value : arguments) {
+            if (value.equalsIgnoreCase("DEFAULT") && setting.type() != ValueType.TEXT) {
+                settings.setDefault(name);
+            } else {
+                Change change = settings.change(name, value);
+                if (!change.isDone()) {
+                    return error("ERR: " + change.reason());
+                }
+            }
+        }
+        Map<String, Object> fields =
+                new TreeMap<>(remarksByOption.getOrDefault(name, Map::of).get());
+        fields.put(name, settings.find(name).orElseThrow().value());
+        return answer(fields);
+    }
+
+    private @Nullable Command find(String name) {
+        Command command = commands.get(name);
+        return command != null ? command : unlisted.get(name.replace('-', '_'));
+    }
+
     /** Runs a command and returns its output. An unknown command or a failed handler returns an error text. */
     public String execute(String name, List<String> arguments) {
-        Command command = commands.get(name);
+        Command command = find(name);
         if (command == null) {
             return "unknown command '" + name + "'";
         }
@@ -90,7 +145,7 @@ public final class RemoteCommands {
 
     private String help(List<String> arguments) {
         if (arguments.size() == 1) {
-            Command command = commands.get(arguments.get(0));
+            Command command = find(arguments.get(0));
             return command == null
                     ? "unknown command '" + arguments.get(0) + "'"
                     : arguments.get(0) + " " + command.help();

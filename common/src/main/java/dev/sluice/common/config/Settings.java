@@ -74,6 +74,15 @@ public final class Settings {
                 : change(found.get(), text);
     }
 
+    /** Sets a mutable option to its built-in default. Throws {@link ConfigException} for any other name. */
+    public void setDefault(String name) {
+        setDefault(requireMutable(name));
+    }
+
+    private <T> void setDefault(Option<T> option) {
+        config.set(option, option.defaultValue());
+    }
+
     /** Reverts {@link #change}. Throws {@link ConfigException} unless the option is mutable. */
     public void unset(String name) {
         config.unset(requireMutable(name));

@@ -329,6 +329,7 @@ final class ReferenceTest {
         ReferencePage page = new ReferencePage("Remote commands", """
                 Send a remote command with the shell's [`remote_command`](shell.md#remote_command), such as `remote_command --node-type replica-server server-info`.
                 A command for an [option](options.md) shows it, or sets it [on that server only](../operating.md#cluster-options); `DEFAULT` resets a number.
+                The name of every mutable option is such a command, with or without the prefix `meta.` or `replica.`.
                 An id is `app_id` or `app_id.partition_index`; without ids, a command covers all replicas.
                 """);
         byServer(remoteHelp(meta), remoteHelp(replica)).forEach((servers, commands) -> {

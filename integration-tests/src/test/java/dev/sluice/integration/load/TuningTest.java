@@ -15,6 +15,8 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.data.PartitionHash;
 import dev.sluice.common.time.RateMeter;
 import dev.sluice.dist.doctor.DoctorCommand;
+import dev.sluice.shell.OpenShell;
+import dev.sluice.shell.OpenShell.Result;
 import dev.sluice.shell.ShellCommand;
 import dev.sluice.shell.display.LoadView;
 import dev.sluice.wire.bulkload.BulkLoadControlType;
@@ -181,12 +183,97 @@ final class TuningTest {
                 .isStrictlyBetween(0.0, 0.5);
         cluster.awaitEnd("large", BulkLoadStatus.BLS_SUCCEED);
         assertThat(cluster.rowsThatAllReplicasAgreeOn("large", 1)).isEqualTo(20_000);
+        requireEachByteFetchedOnce();
+    }
+
+    private void requireEachByteFetchedOnce() throws Exception {
         long setBytes = LoadCluster.pathsBelow(directory.resolve("sets")).stream()
                 .filter(path -> path.toString().endsWith(".sst"))
                 .mapToLong(path -> path.toFile().length())
                 .sum();
         assertThat(sum("bulk_load_download_file_bytes_total") + sum("bulk_load_download_file_relayed_bytes_total"))
                 .isEqualTo(3.0 * setBytes);
+    }
+
+    /** B.4 */
+    @ParameterizedTest
+    @ValueSource(strings = {"each", "relay"})
+    void aLowerLimitInterruptsDownloadsWhichResumeWithoutFetchingAgain(String transfer) throws Exception {
+        cluster.create("large", 4);
+        cluster.buildSet("large", 4, 20_000, "x".repeat(1_000), new SstOptions(64 << 20, SstOptions.Compression.NONE));
+        shell(0, "set_cluster_option bulk_load_transfer " + transfer + "; set_cluster_option " + RATE + " 300000");
+        cluster.start("large");
+        cluster.awaitStatus("large", status -> status.downloadPercent() >= 2);
+
+        for (int limit : List.of(1, 0)) {
+            shell(0, "remote_command " + SLOTS + " " + limit);
+            await().atMost(1, TimeUnit.MINUTES)
+                    .untilAsserted(() -> assertThat(cluster.servers())
+                            .allSatisfy(server -> assertThat(cluster.command(server, "replica.query-bulk-load-slots"))
+                                    .startsWith("in use " + limit + " of " + limit + ",")));
+        }
+        assertThat(cluster.query("large").downloadPercent()).isBetween(1, 98);
+
+        shell(0, "pause_bulk_load -a large");
+        cluster.awaitStatus("large", status -> status.status() == BulkLoadStatus.BLS_PAUSED);
+        shell(0, "resume_bulk_load -a large; unset_cluster_option " + RATE + "; remote_command " + SLOTS + " 2");
+        cluster.awaitEnd("large", BulkLoadStatus.BLS_SUCCEED);
+        assertThat(cluster.rowsThatAllReplicasAgreeOn("large", 4)).isEqualTo(20_000);
+        requireEachByteFetchedOnce();
+    }
+
+    @Test
+    void aTerminalShowsALineForEachServer() {
+        cluster.create("users", 1);
+        OpenShell terminal = new OpenShell(cluster.client(), true);
+        String keep = "A restart undoes this. To keep it for all servers:\n  set_cluster_option " + SLOTS;
+        int value = 4;
+        for (String command : List.of(
+                SLOTS,
+                "replica." + SLOTS,
+                "replication." + SLOTS,
+                SLOTS.replace('_', '-'),
+                LoadCluster.DOWNLOADING_COUNT,
+                "-t replica-server config.set " + SLOTS)) {
+            assertThat(terminal.run("", "remote_command " + command + " " + (value + 1)))
+                    .isEqualTo(new Result(
+                            0, onEachServer(value + " -> " + (value + 1)) + keep + " " + (value + 1) + "\n"));
+            value++;
+        }
+        assertThat(terminal.run("", "remote_command " + SLOTS)).isEqualTo(new Result(0, onEachServer("10")));
+        assertThat(terminal.run("", "remote_command " + SLOTS + " DEFAULT").output())
+                .startsWith(onEachServer("10 -> 5"));
+        assertThat(terminal.run("", "remote_command replica.query-bulk-load-slots"))
+                .isEqualTo(new Result(0, onEachServer("in use 0 of 5, waiting []")));
+        assertThat(terminal.run("", "remote_command -t replica-server help").output())
+                .containsOnlyOnce("config-dump")
+                .contains("  the same as ");
+        assertThat(terminal.run("", "remote_command --json " + SLOTS).output()).contains("\"failed_count\": 0");
+
+        Result refused = terminal.run("", "remote_command " + SLOTS + " 1001");
+        assertThat(refused.code()).isEqualTo(1);
+        assertThat(refused.output())
+                .contains(onEachServer("refused: expected integer from 0 to 1000"), "failed on 3 of 3 servers");
+        assertThat(terminal.run("", "remote_command meta." + SLOTS + " 1").code())
+                .isEqualTo(1);
+        assertThat(terminal.run("", "remote_command data_dirs x").output()).contains("in the configuration file");
+        assertThat(terminal.run("", "remote_command xyzzy").output()).contains("'help' and 'config.list'");
+        for (String typo : List.of("max_concurrent_bulk_load_download_count", "downloading_count")) {
+            assertThat(terminal.run("", "remote_command " + typo + " 1").output())
+                    .endsWith("Did you mean '" + SLOTS + "'?\n");
+        }
+        awaitSlots(5, 5, 5);
+    }
+
+    private String onEachServer(String text) {
+        int width = cluster.servers().stream()
+                .mapToInt(server -> server.toString().length())
+                .max()
+                .orElseThrow();
+        return cluster.servers().stream()
+                .sorted()
+                .map(server -> server + " ".repeat(width + 2 - server.toString().length()) + text + "\n")
+                .collect(Collectors.joining());
     }
 
     @Test

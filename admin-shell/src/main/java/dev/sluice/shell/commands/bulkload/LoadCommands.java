@@ -415,7 +415,7 @@ public final class LoadCommands {
         }
     }
 
-    @Command(name = "restart_bulk_load", description = "Resumes a paused load.")
+    @Command(name = "restart_bulk_load", aliases = "resume_bulk_load", description = "Resumes a paused load.")
     private static final class Restart extends SessionCommand {
         @Mixin
         private AppOption app;

@@ -5,18 +5,20 @@ import dev.sluice.client.ClientException;
 import dev.sluice.client.SluiceClient;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.command.JsonText;
-import dev.sluice.common.command.RemoteCommands;
 import dev.sluice.common.net.HostNames;
+import dev.sluice.common.text.Launcher;
 import dev.sluice.common.text.RemoteReply;
+import dev.sluice.common.text.Spelling;
 import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.shell.cli.ShellFailure;
 import dev.sluice.shell.session.SessionCommand;
 import dev.sluice.shell.session.ShellSession;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -29,7 +31,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Runs remote commands on servers, and prints each server's response and the success and failure counts as JSON. */
+/** Runs remote commands on servers, and prints a line for each in a terminal, and otherwise Pegasus' JSON. */
 public final class RemoteCommand {
     private static final Logger LOG = LoggerFactory.getLogger(RemoteCommand.class);
     private static final String NAME = "remote_command";
@@ -97,14 +99,17 @@ public final class RemoteCommand {
             footer = {
                 "Examples:",
                 "  remote_command --node-type replica-server help",
-                "  remote_command --node-type replica-server replica.max-concurrent-bulk-load-downloading-count 2",
-                "  remote_command --node 127.0.0.1:34801 config.get max_concurrent_bulk_load_downloading_count"
+                "  remote_command --node-type replica-server max_concurrent_bulk_load_downloading_count 2",
+                "  remote_command --node 127.0.0.1:34801 config.get bulk_load_bytes_per_second_max"
             })
     private static final class Run extends SessionCommand {
         @Mixin
         private Targets targets;
 
-        @Parameters(index = "0", paramLabel = "<command>", description = "Remote command; 'help' lists them.")
+        @Parameters(
+                index = "0",
+                paramLabel = "<command>",
+                description = "Remote command, or the name of a changeable option; 'help' and 'config.list' list them.")
         private String command;
 
         @Parameters(
@@ -116,7 +121,7 @@ public final class RemoteCommand {
 
         @Override
         public Integer call() {
-            return run(session, targets, command, arguments);
+            return run(session, targets, command, arguments, session.isLive() && !session.json(json));
         }
     }
 
@@ -157,84 +162,172 @@ public final class RemoteCommand {
     }
 
     private static int run(ShellSession session, Targets targets, String command, List<String> arguments) {
+        return run(session, targets, command, arguments, false);
+    }
+
+    private static int run(
+            ShellSession session, Targets targets, String command, List<String> arguments, boolean isForPerson) {
         AdminClient admin = session.admin();
         Map<HostPort, String> roles = targets.find(admin);
         if (roles.isEmpty()) {
             throw new ShellFailure("no server of type " + targets.type + " is known, so '" + command + "' was not run");
         }
-        Map<HostPort, RemoteReply> replies = new TreeMap<>();
-        Map<HostPort, String> failures = new TreeMap<>();
-        Map<String, Object> details = new TreeMap<>();
-        roles.forEach((server, role) -> {
-            Map<String, Object> answer = new TreeMap<>();
-            answer.put("role", role);
-            try {
-                RemoteReply reply = RemoteReply.of(admin.remoteCommand(server, command, arguments));
-                replies.put(server, reply);
-                reply.findFailure().ifPresent(why -> failures.put(server, why));
-                answer.put("message", reply.content());
-            } catch (ClientException e) {
-                failures.put(server, String.valueOf(e.getMessage()));
-                answer.put("message", String.valueOf(e.getMessage()));
+        List<RemoteAnswer> all = new ArrayList<>();
+        roles.forEach(
+                (server, role) -> all.add(RemoteAnswer.ask(admin, server, role, command, arguments, isForPerson)));
+        boolean mayOmit = targets.list.isEmpty() && all.stream().anyMatch(answer -> answer.failure() == null);
+        List<RemoteAnswer> concerned = all.stream()
+                .filter(answer -> !isForOtherServers(command, answer, all))
+                .toList();
+        List<RemoteAnswer> failed = (mayOmit ? concerned : all)
+                .stream().filter(answer -> answer.failure() != null).toList();
+        boolean isUnknown = all.stream().anyMatch(RemoteAnswer::isUnknownCommand)
+                && all.stream().allMatch(answer -> answer.isUnknownCommand() || answer.reply() == null);
+        List<RemoteAnswer> shown = targets.list.isEmpty() && !concerned.isEmpty() ? concerned : all;
+        if (!isForPerson) {
+            printJson(session, command, arguments, all, failed.size());
+        } else if (!isUnknown) {
+            printLines(session, shown);
+        }
+        if (!failed.isEmpty()) {
+            String advice = isUnknown ? suggest(admin, command, all) : "";
+            if (isForPerson) {
+                throw new ShellFailure(
+                        isUnknown
+                                ? "The selected servers have no command or changeable option '" + command + "'. "
+                                        + advice
+                                : "'" + command + "' failed on "
+                                        + shown.stream()
+                                                .filter(failed::contains)
+                                                .count() + " of " + shown.size() + " servers.");
             }
-            answer.put("acked", replies.containsKey(server));
-            details.put(server.toString(), answer);
-        });
-        if (targets.list.isEmpty() && failures.size() < roles.size()) {
-            replies.forEach((server, reply) -> {
-                if (isForOtherServers(command, roles.getOrDefault(server, ""), reply)) {
-                    failures.remove(server);
-                }
-            });
+            throw new ShellFailure("'" + command + "' failed on " + failed.size() + " of " + roles.size() + " servers; "
+                    + failed.get(0).server() + ": " + failed.get(0).failure() + (isUnknown ? ". " + advice : ""));
+        }
+        requireReplicasFound(
+                command,
+                arguments,
+                all.stream()
+                        .flatMap(answer -> Stream.ofNullable(answer.reply()))
+                        .toList());
+        if (!arguments.isEmpty() && !command.equals("config.unset")) {
+            all.stream()
+                    .filter(answer -> answer.failure() == null && answer.option() != null)
+                    .findFirst()
+                    .ifPresent(answer -> explainHowToKeep(session, answer));
+        }
+        return ExitCodes.DONE;
+    }
+
+    private static void printJson(
+            ShellSession session, String command, List<String> arguments, List<RemoteAnswer> answers, int failed) {
+        Map<String, Object> details = new TreeMap<>();
+        for (RemoteAnswer answer : answers) {
+            RemoteReply reply = answer.reply();
+            details.put(
+                    answer.server().toString(),
+                    new TreeMap<>(Map.of(
+                            "role",
+                            answer.role(),
+                            "message",
+                            reply == null ? String.valueOf(answer.failure()) : reply.content(),
+                            "acked",
+                            reply != null)));
         }
         Map<String, Object> all = new TreeMap<>();
         all.put("command", arguments.isEmpty() ? command : command + " " + String.join(" ", arguments));
         all.put("details", details);
-        all.put("failed_count", failures.size());
-        all.put("succeed_count", details.size() - failures.size());
+        all.put("failed_count", failed);
+        all.put("succeed_count", details.size() - failed);
         session.out().println(JsonText.indented(all));
         session.out().flush();
-        if (!failures.isEmpty()) {
-            Map.Entry<HostPort, String> first = failures.entrySet().iterator().next();
-            throw new ShellFailure("'" + command + "' failed on " + failures.size() + " of " + roles.size()
-                    + " servers; " + first.getKey() + ": " + first.getValue());
-        }
-        requireReplicasFound(command, arguments, replies.values());
-        replies.entrySet().stream()
-                .filter(reply ->
-                        reply.getValue().content() instanceof Map<?, ?> fields && "ok".equals(fields.get("error")))
-                .findFirst()
-                .flatMap(reply -> findChangedOption(admin, reply.getKey(), command, arguments))
-                .filter(option -> !option.endsWith("raise_format") && !option.endsWith("meta_backup_root"))
-                .ifPresent(option -> session.warn("a server loses this value when it restarts; 'set_cluster_option "
-                        + option + " VALUE' keeps it for all servers"));
-        return ExitCodes.DONE;
     }
 
-    /** Returns the option that a successful command has set; the command's help names it. */
-    private static Optional<String> findChangedOption(
-            AdminClient admin, HostPort server, String command, List<String> arguments) {
-        if (command.equals("config.set")) {
-            return arguments.stream().findFirst();
+    /** A document follows its server's line, and is not repeated for further servers. */
+    private static void printLines(ShellSession session, List<RemoteAnswer> answers) {
+        int width = answers.stream()
+                .mapToInt(answer -> answer.server().toString().length())
+                .max()
+                .orElse(1);
+        Map<String, HostPort> documents = new HashMap<>();
+        for (RemoteAnswer answer : answers) {
+            String text = answer.describe();
+            if (text.contains("\n")) {
+                HostPort first = documents.putIfAbsent(text, answer.server());
+                if (first == null) {
+                    session.out().println(answer.server());
+                    session.out().print(text.indent(2));
+                    continue;
+                }
+                text = "the same as " + first;
+            }
+            session.out().printf(Locale.ROOT, "%-" + width + "s  %s%n", answer.server(), text);
         }
-        if (arguments.size() != 1) {
-            return Optional.empty();
+        session.out().flush();
+    }
+
+    private static void explainHowToKeep(ShellSession session, RemoteAnswer answer) {
+        String option = String.valueOf(answer.option());
+        if (option.endsWith("raise_format") || option.endsWith("meta_backup_root")) {
+            return;
         }
-        try {
-            return Stream.of(admin.remoteCommand(server, "help", List.of(command))
-                            .split(RemoteCommands.FOR_THE_CLUSTER + " ", 2))
-                    .skip(1)
-                    .findFirst();
-        } catch (ClientException e) {
-            LOG.debug("{} has run {}, but does not describe it", server, command, e);
-            return Optional.empty();
+        RemoteAnswer.Change change = answer.change();
+        if (change == null) {
+            session.warn("a server loses this value when it restarts; 'set_cluster_option " + option
+                    + " VALUE' keeps it for all servers");
+        } else {
+            session.out().println("A restart undoes this. To keep it for all servers:");
+            session.out().println("  set_cluster_option " + option + " " + Launcher.quote(change.after()));
+            session.out().flush();
         }
+    }
+
+    /** Compares the name with the commands and options of one server of each role. */
+    private static String suggest(AdminClient admin, String command, List<RemoteAnswer> answers) {
+        Map<String, HostPort> byRole = new TreeMap<>();
+        answers.stream()
+                .filter(RemoteAnswer::isUnknownCommand)
+                .forEach(answer -> byRole.putIfAbsent(answer.role(), answer.server()));
+        List<String> names = new ArrayList<>();
+        for (HostPort server : byRole.values()) {
+            try {
+                if (RemoteReply.of(admin.remoteCommand(server, "config.get", List.of(command)))
+                                        .content()
+                                instanceof Map<?, ?> option
+                        && option.get("mutable") instanceof Boolean isMutable) {
+                    return isMutable
+                            ? "They run an earlier release: use 'config.set " + command + " VALUE'."
+                            : "That option changes only in the configuration file, with a restart.";
+                }
+                if (RemoteReply.of(admin.remoteCommand(server, "config.list", List.of()))
+                                .content()
+                        instanceof Map<?, ?> options) {
+                    options.keySet().forEach(name -> names.add(String.valueOf(name)));
+                }
+                admin.remoteCommand(server, "help", List.of())
+                        .lines()
+                        .forEach(line -> names.add(line.split(" ", 2)[0]));
+            } catch (ClientException e) {
+                LOG.debug("{} does not list its commands", server, e);
+            }
+        }
+        return Spelling.findSimilar(command, names)
+                .map(name -> "Did you mean '" + name + "'?")
+                .orElse("The commands 'help' and 'config.list' show what they have.");
     }
 
     /** A selection by type may include servers that the command does not concern: those of the other role, and meta followers. */
-    private static boolean isForOtherServers(String command, String role, RemoteReply reply) {
-        String prefixOfOtherRole = role.equals(META) ? "replica." : "meta.";
-        return reply.isFromFollower() || (reply.isUnknownCommand() && command.startsWith(prefixOfOtherRole));
+    private static boolean isForOtherServers(String command, RemoteAnswer answer, List<RemoteAnswer> all) {
+        RemoteReply reply = answer.reply();
+        if (reply == null || !reply.isUnknownCommand()) {
+            return reply != null && reply.isFromFollower();
+        }
+        Set<String> rolesWithOption = all.stream()
+                .filter(other -> other.option() != null)
+                .map(RemoteAnswer::role)
+                .collect(Collectors.toSet());
+        return command.startsWith(answer.role().equals(META) ? "replica." : "meta.")
+                || !(rolesWithOption.isEmpty() || rolesWithOption.contains(answer.role()));
     }
 
     /** Each server has only some replicas, so an id is wrong only if no server has found it. */
