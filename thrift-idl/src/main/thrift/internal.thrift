@@ -340,7 +340,7 @@ struct ReplicaReport {
     51: optional bool rebuildAdvances;                   // with rebuildProgress: the server has made progress in the last seconds
     60: optional bool complete;                          // with a commitLimit: it has that mutation, and all that it acknowledged as a member
     61: optional LogPosition wantedCommitLimit;          // from a primary whose commitLimit is before this, the end of what it has committed or inherited
-    62: optional i64 fencedBallot;                       // from a stalled primary: it has stopped serving for the suspension with this ballot
+    62: optional i64 fencedBallot;                       // from a stalled replica: it has stopped serving for the suspension with this ballot
 }
 
 // One data directory of a node.

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -95,18 +96,39 @@ final class RestartWithBadMachineTest {
     }
 
     @Test
-    void aSecondRestartDoesNotDependOnTheFirstWinner() {
-        ThreeMachines three = new ThreeMachines(3);
+    void aWinnerThatIsBlockedBeforeItTakesOverIsReplaced() {
+        ThreeMachines three = new ThreeMachines(1);
+        SimulatedNode bad = three.cluster.node(three.operator.primary());
+        three.stopAll();
+        three.cluster.metas().forEach(SimulatedMeta::start);
+        three.scenario.start(bad);
+        three.scenario.run(500);
+
+        bad.machine().speed().hang(true);
+        three.others(bad).forEach(SimulatedNode::start);
+
+        requireRecovery(three);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3, false", "1, true", "2, true", "3, true", "4, true"})
+    void aSecondRestartDoesNotDependOnTheFirstWinner(long seed, boolean arriveTogether) {
+        ThreeMachines three = new ThreeMachines(seed);
         SimulatedNode bad = three.cluster.node(three.operator.primary());
         three.stopAll();
         var unused = LastingFault.FIREWALLED_PORT.begin(three, bad, bad);
         three.cluster.nodes().forEach(SimulatedNode::start);
         three.cluster.metas().forEach(SimulatedMeta::start);
-        three.scenario.await("the winner", () -> PrimaryIsolation.servingPrimary(bad, FIRST) != null);
+        three.scenario.await("the winner", () -> three.findServing(FIRST).isPresent());
+        three.scenario.run(200);
         three.stopAll();
 
         three.cluster.metas().forEach(SimulatedMeta::start);
-        three.scenario.start(bad);
+        if (arriveTogether) {
+            bad.start();
+        } else {
+            three.scenario.start(bad);
+        }
         three.others(bad).forEach(SimulatedNode::start);
 
         requireRecovery(three);

@@ -135,22 +135,33 @@ public record EligibleReplicas(ClusterView view, int minReplicaCount) {
                 .filter(node -> view.findReplica(node, partition.gpid())
                         .filter(ReplicaView::isComplete)
                         .isPresent());
-        Stream<HostPort> proving = Stream.concat(
-                        partition.configuration().members().stream(),
-                        partition.lastDrops().stream().map(Partition.Drop::node))
-                .filter(node -> hasLimit(node, eligibility.commitLimit(), partition, view));
+        // A longer log raises the limit, and perhaps no other copy has the new one. So its server must be known to
+        // work.
+        Stream<HostPort> proving = recentMembers(partition)
+                .filter(node -> hasLimit(node, partition, view))
+                .filter(node ->
+                        endsAt(view.findReplica(node, partition.gpid()).orElseThrow(), eligibility.commitLimit())
+                                || (view.isExamined(node) && !view.health(node).isHung(partition.gpid())));
         return Stream.concat(claiming, proving)
                 .filter(node -> view.isLive(node) && !partition.substitutes().containsKey(node))
                 .max(ReplicaRanking.byHealth(partition.gpid(), view));
     }
 
-    /** A longer log raises the limit, and perhaps no other copy has the new one. Its server must therefore be examined first. */
-    private static boolean hasLimit(HostPort node, Position limit, Partition partition, ClusterView view) {
-        return !limit.equals(Position.NONE)
+    /** True if the commit limit is known, and the node's report proves that its copy has it. */
+    static boolean hasLimit(HostPort node, Partition partition, ClusterView view) {
+        Eligibility eligibility = partition.eligibility();
+        return eligibility != null
+                && !eligibility.commitLimit().equals(Position.NONE)
                 && view.evidence().isOnTimeline(node, partition)
                 && view.findReplica(node, partition.gpid())
-                        .filter(replica -> endsAt(replica, limit) || (replica.reaches(limit) && view.isExamined(node)))
+                        .filter(replica -> replica.reaches(eligibility.commitLimit()))
                         .isPresent();
+    }
+
+    static Stream<HostPort> recentMembers(Partition partition) {
+        return Stream.concat(
+                partition.configuration().members().stream(),
+                partition.lastDrops().stream().map(Partition.Drop::node));
     }
 
     private static boolean endsAt(ReplicaView replica, Position limit) {

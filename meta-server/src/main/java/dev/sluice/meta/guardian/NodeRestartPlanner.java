@@ -75,7 +75,8 @@ public final class NodeRestartPlanner {
                 open.addAll(suspects);
             } else {
                 List<HostPort> voters = PrimaryElection.voters(app, partition, minReplicaCount);
-                Optional<HostPort> winner = new PrimaryElection(state, partition, voters, view).findWinner();
+                Optional<HostPort> winner =
+                        new PrimaryElection(state, partition, voters, view).findWinner(minReplicaCount);
                 if (winner.isPresent()) {
                     next = withSoleMember(now, winner.get());
                 } else if (FormatFeature.PRIMARY_ELECTIONS.isIn(state.format())) {

@@ -76,7 +76,8 @@ public final class PrimaryElection {
     }
 
     /** Returns the records that resume those of the partitions whose voters have answered. */
-    public static List<MetaRecord> resume(MetaState state, Collection<Gpid> partitions, ClusterView view) {
+    public static List<MetaRecord> resume(
+            MetaState state, Collection<Gpid> partitions, ClusterView view, int minReplicaCount) {
         List<Configuration> resumed = new ArrayList<>();
         Map<Integer, Map<Integer, Timeline>> forksByApp = new TreeMap<>();
         for (Gpid gpid : partitions) {
@@ -85,7 +86,7 @@ public final class PrimaryElection {
                     && partition.waitsForElection()
                     && state.requireApp(gpid.appId()).isAvailable()) {
                 PrimaryElection election = of(state, partition, view);
-                election.findMostComplete()
+                election.findMostComplete(minReplicaCount)
                         .filter(best -> election.isProven(best)
                                 || election.findDoubt(best).isEmpty())
                         .ifPresent(winner -> {
@@ -118,8 +119,8 @@ public final class PrimaryElection {
     }
 
     /** The voter with the most complete copy; empty while acknowledged writes may be missing from it. */
-    Optional<HostPort> findWinner() {
-        return findMostComplete().filter(this::isProven);
+    Optional<HostPort> findWinner(int minReplicaCount) {
+        return findMostComplete(minReplicaCount).filter(this::isProven);
     }
 
     private boolean isProven(HostPort best) {
@@ -178,44 +179,80 @@ public final class PrimaryElection {
         return EligibleReplicas.findCandidate(partition, view);
     }
 
-    private Optional<HostPort> findMostComplete() {
+    private Optional<HostPort> findMostComplete(int minReplicaCount) {
         if (!EligibleReplicas.hasPrimaryStopped(partition, view)) {
             return Optional.empty();
         }
         if (findEligible().isPresent()) {
             return findEligible().filter(this::hasAnswered);
         }
-        return compareAnswers().flatMap(this::avoidBadServer);
+        return compareAnswers()
+                .filter(best -> findLonger(best).isEmpty())
+                .flatMap(best -> avoidBadServer(best, minReplicaCount));
     }
 
-    /** The best copy, the runner-up if the best copy's server is hung, or empty to wait for a verdict or another answer. */
-    private Optional<HostPort> avoidBadServer(HostPort best) {
+    /** The best copy, a sufficient one if the best copy's server is hung, or empty to wait for a verdict or another answer. */
+    private Optional<HostPort> avoidBadServer(HostPort best, int minReplicaCount) {
         List<HostPort> others = holders().stream()
                 .filter(node -> !node.equals(best)
                         && !replica(node).isFailed()
                         && !replica(node).isEmpty())
                 .toList();
-        if (!FormatFeature.ELIGIBLE_REPLICAS.isIn(state.format())
-                || others.isEmpty()
-                || others.stream()
-                        .anyMatch(node -> replica(node).reaches(replica(best).end()))) {
+        Optional<HostPort> twin = others.stream()
+                .filter(node -> replica(node).reaches(replica(best).end())
+                        && (isProven(best) || partition.configuration().hasMember(node)))
+                .max(ReplicaRanking.byHealth(partition.gpid(), view));
+        // Nobody stays eligible on a new timeline, or beside a primary that accepts writes alone.
+        boolean canBeReplacedLater = twin.isPresent() && minReplicaCount > 1 && isProven(best);
+        if (canBeReplacedLater
+                || others.stream().allMatch(this::isHung)
+                || !FormatFeature.ELIGIBLE_REPLICAS.isIn(state.format())) {
             return Optional.of(best);
         }
-        NodeHealth health = view.health(best);
-        PrimaryElection rest = new PrimaryElection(state, partition, voters, view, best);
-        Optional<HostPort> runnerUp = rest.compareAnswers()
-                .filter(rest::isProven)
-                .filter(node ->
-                        replica(node).lastPreparedDecree() >= replica(best).lastCommittedDecree());
-        if (runnerUp.isPresent() && health.isHung(partition.gpid())) {
+        boolean hasQuorumWithout = others.size() >= QUORUM;
+        Optional<HostPort> runnerUp = twin.or(() -> hasQuorumWithout ? findWinnerWithout(best) : Optional.empty());
+        if (runnerUp.isPresent() && isHung(best)) {
             return runnerUp;
         }
         boolean hasChoice = runnerUp.isPresent()
-                || (!awaited().isEmpty() && !partition.secondaries().isEmpty());
+                ? hasQuorumWithout
+                : others.stream().anyMatch(this::hasCommitLimit)
+                        || !(awaited().isEmpty() || partition.secondaries().isEmpty());
+        NodeHealth health = view.health(best);
         boolean works = view.isExamined(best)
                 && !health.hasHungDisk(partition.gpid())
                 && !health.links().cut().containsAll(others);
         return works || !hasChoice ? Optional.of(best) : Optional.empty();
+    }
+
+    private Optional<HostPort> findWinnerWithout(HostPort best) {
+        PrimaryElection rest = new PrimaryElection(state, partition, voters, view, best);
+        return rest.compareAnswers()
+                .filter(rest::isProven)
+                .filter(node ->
+                        replica(node).lastPreparedDecree() >= replica(best).lastCommittedDecree());
+    }
+
+    private boolean isHung(HostPort node) {
+        return view.health(node).isHung(partition.gpid());
+    }
+
+    private boolean hasCommitLimit(HostPort node) {
+        return EligibleReplicas.hasLimit(node, partition, view);
+    }
+
+    /** If the copy ends before the commit limit, the members and former members that have the rest, or may have it. */
+    private List<HostPort> findLonger(HostPort best) {
+        Eligibility eligibility = partition.eligibility();
+        return eligibility == null
+                        || view.findReplica(best, partition.gpid())
+                                .filter(copy -> copy.lastPreparedDecree()
+                                        < eligibility.commitLimit().decree())
+                                .isEmpty()
+                ? List.of()
+                : EligibleReplicas.recentMembers(partition)
+                        .filter(node -> hasAnswered(node) ? hasCommitLimit(node) : !isForgotten(node))
+                        .toList();
     }
 
     private Optional<HostPort> compareAnswers() {
@@ -242,10 +279,7 @@ public final class PrimaryElection {
         long prepared = replica(best.get()).lastPreparedDecree();
         boolean isProvenShort = members.size() > 1
                 && holders.stream().anyMatch(node -> replica(node).lastCommittedDecree() > prepared);
-        Eligibility eligibility = partition.eligibility();
-        boolean mayLoseVisibleWrite =
-                eligibility != null && prepared < eligibility.commitLimit().decree() && !awaited.isEmpty();
-        return isProvenShort || mayLoseVisibleWrite ? Optional.empty() : best;
+        return isProvenShort ? Optional.empty() : best;
     }
 
     /** True if a member has kept running, and would succeed the dead ones in a partition that is not suspended. */
@@ -258,25 +292,27 @@ public final class PrimaryElection {
 
     /** Says what the partition waits for, and names the command that accepts the risk. */
     public String describe() {
-        List<HostPort> awaited = awaited();
+        Optional<HostPort> best = compareAnswers();
+        List<HostPort> longer = best.map(this::findLonger).orElse(List.of());
+        List<HostPort> awaited = longer.isEmpty() ? awaited() : longer;
         String cause = awaited.isEmpty()
                 ? "no complete copy is left on " + names(voters) + ": bring back a missing disk"
                 : "its members restarted and may have lost writes: start " + names(awaited)
                         + (awaited.equals(partition.configuration().members()) && awaited.size() == 1
                                 ? ""
                                 : " (forget_node if its disk is lost)");
-        Optional<HostPort> unconfirmed =
-                compareAnswers().filter(best -> avoidBadServer(best).isEmpty());
-        if (unconfirmed.isPresent()) {
-            cause = "only " + unconfirmed.get()
-                    + " has the end of the log, and its disk and links are not known to work:"
+        if (!EligibleReplicas.hasPrimaryStopped(partition, view)) {
+            cause = "its last primary " + partition.primary() + " may still be serving: stop that server if this lasts";
+        } else if (longer.isEmpty()
+                && best.filter(node -> isProven(node) || findDoubt(node).isEmpty())
+                        .isPresent()) {
+            cause = best.orElseThrow() + " has the best copy, but its disk and links are not known to work:"
                     + " wait 10 s, then see 'doctor'" + (awaited.isEmpty() ? "" : ", or start " + names(awaited));
         } else if (awaited.isEmpty() && !partition.substitutes().isEmpty()) {
             cause = "no complete copy is known, because the data on "
                     + names(List.copyOf(partition.substitutes().keySet()))
                     + " was replaced, or may be an outdated copy"
-                    + findMostComplete()
-                            .flatMap(this::findDoubt)
+                    + best.flatMap(this::findDoubt)
                             .map(doubt -> " (" + doubt + ")")
                             .orElse("")
                     + ": start the server with the original data, which last ran at "
@@ -352,7 +388,7 @@ public final class PrimaryElection {
                 && view.findReplica(node, partition.gpid())
                         .map(replica -> replica.isFailed()
                                 || (replica.ballot().equals(partition.ballot())
-                                        && replica.role() != ReplicaView.Role.PRIMARY))
+                                        && replica.role() != ReplicaView.Role.FENCED))
                         .orElse(true);
     }
 

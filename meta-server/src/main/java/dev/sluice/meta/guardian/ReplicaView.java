@@ -43,6 +43,8 @@ public record ReplicaView(
         PRIMARY,
         SECONDARY,
         LEARNER,
+        /** Its disk is stalled, and its server has stopped it for a suspension. The report has no decrees. */
+        FENCED,
         /** The replica cannot serve: it is damaged, or cannot apply a committed mutation. */
         ERROR
     }

@@ -369,7 +369,8 @@ public final class GuardianDriver implements StateListener, ReportListener {
         List<MetaRecord> records = new ArrayList<>();
         MetaState settled =
                 append(records, state, before, NodeRestartPlanner.settle(state, before, registry.minReplicaCount()));
-        settled = append(records, settled, before, PrimaryElection.resume(state, looked, before));
+        settled = append(
+                records, settled, before, PrimaryElection.resume(state, looked, before, registry.minReplicaCount()));
         settled = append(records, settled, before, BallotRenewal.plan(settled, looked, before));
         EligibleReplicas eligible = new EligibleReplicas(before, registry.minReplicaCount());
         records.addAll(Topology.rackChanges(settled, before));

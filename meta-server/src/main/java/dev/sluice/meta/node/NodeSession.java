@@ -276,7 +276,7 @@ final class NodeSession {
         LogPosition limit = report.getWantedCommitLimit();
         return new ReplicaView(
                 new Ballot(report.isSetFencedBallot() ? report.getFencedBallot() : report.getBallot()),
-                roleOf(report.getRole()),
+                report.isSetFencedBallot() ? ReplicaView.Role.FENCED : roleOf(report.getRole()),
                 report.getLastCommittedDecree(),
                 report.getLastPreparedDecree(),
                 caughtUp,

@@ -129,7 +129,7 @@ final class EligibleReplicasTest {
     void aCompleteReplicaWinsAloneOnceTheOldPrimaryHasStopped(String servers, String expected) {
         MetaState state = history("123 1 eligible=23 suspend");
 
-        assertThat(outcome(state, PrimaryElection.resume(state, List.of(P), servers(state, servers))))
+        assertThat(outcome(state, PrimaryElection.resume(state, List.of(P), servers(state, servers), 2)))
                 .isEqualTo(expected);
     }
 
@@ -153,9 +153,11 @@ final class EligibleReplicasTest {
             # A longer log would raise the limit.
             dead, log=6                            | 2
             dead, log=6 unexamined                 | same
+            dead, log=6 unreachable                | same
+            log=6 logBallot=2 unexamined, log=6 unexamined, empty | same
             # A fenced primary has stopped, but has not reported its log.
-            primary log=0, ok                      | 2
-            primary log=0, log=6 logBallot=2, log=6 logBallot=2 | same
+            fenced log=0, ok                      | 2
+            fenced log=0, log=6 logBallot=2, log=6 logBallot=2 | same
             # The sole member has lost a visible write, which n3 may have.
             log=4, log=3                           | same
             log=4, log=3, log=3                    | 1
@@ -163,7 +165,7 @@ final class EligibleReplicasTest {
     void aRestartedReplicaWinsAloneIfItHasTheCommitLimit(String servers, String expected) {
         MetaState state = history("123 1 limit=5 suspend");
 
-        assertThat(outcome(state, PrimaryElection.resume(state, List.of(P), servers(state, servers))))
+        assertThat(outcome(state, PrimaryElection.resume(state, List.of(P), servers(state, servers), 2)))
                 .isEqualTo(expected);
     }
 
@@ -196,6 +198,37 @@ final class EligibleReplicasTest {
                 .isEqualTo(new Eligibility.Position(ballot, decree));
     }
 
+    /** After two elections, n3 is no voter any more. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            123 1 2 limit=7 suspend          | log=5, failed, dead            | same
+            123 1 2 limit=7 suspend          | log=5, log=6, log=8 unexamined | same
+            123 1 2 limit=7 suspend          | log=5, log=6, log=7            | 3
+            123 1 2 limit=7 suspend          | log=5, log=6, log=6            | 2
+            123 1 2 limit=7 suspend forget=3 | log=5, log=6, dead             | 2
+            """)
+    void aCopyThatLacksAVisibleWriteWinsOnlyIfNobodyHasThat(String history, String servers, String expected) {
+        MetaState state = history(history);
+        ClusterView view = servers(state, servers);
+
+        assertThat(outcome(state, PrimaryElection.resume(state, List.of(P), view, 2)))
+                .isEqualTo(expected);
+        if (expected.equals("same")) {
+            assertThat(PrimaryElection.of(state, state.requirePartition(P), view)
+                            .describe())
+                    .contains("start n3:34801");
+        }
+    }
+
+    @Test
+    void aWaitForTheOldPrimaryIsExplained() {
+        MetaState state = history("123 1 eligible=23 suspend");
+
+        assertThat(PrimaryElection.of(state, state.requirePartition(P), servers(state, "stale, complete"))
+                        .describe())
+                .startsWith("its last primary n1:34801 may still be serving");
+    }
+
     @Test
     void onlyACommittedDecreeReachesTheEndOfATrimmedLog() {
         Eligibility.Position end =
@@ -215,7 +248,7 @@ final class EligibleReplicasTest {
     void aSubstituteIsNeverEligible(String servers, String expected) {
         MetaState state = history("12 1 eligible=2 substitute=1 suspend");
 
-        assertThat(outcome(state, PrimaryElection.resume(state, List.of(P), servers(state, servers))))
+        assertThat(outcome(state, PrimaryElection.resume(state, List.of(P), servers(state, servers), 2)))
                 .isEqualTo(expected);
     }
 

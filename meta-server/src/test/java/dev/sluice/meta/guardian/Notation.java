@@ -278,7 +278,8 @@ final class Notation {
                 case "complete" -> isComplete = true;
                 // Its report
                 case "stale" -> ballot--;
-                case "primary", "secondary", "learner", "inactive" -> role = ReplicaView.Role.valueOf(constant);
+                case "primary", "secondary", "learner", "inactive", "fenced" ->
+                    role = ReplicaView.Role.valueOf(constant);
                 case "failed" -> role = ReplicaView.Role.ERROR;
                 case "wantsBallot" -> wantsNewBallot = true;
                 case "wantsLimit" -> wantedLimit = new Eligibility.Position(1, word.number());

@@ -193,7 +193,7 @@ class PrimaryElectionTest {
             }
         });
 
-        state = state.replay(PrimaryElection.resume(state, List.of(P), view));
+        state = state.replay(PrimaryElection.resume(state, List.of(P), view, 2));
 
         if (doubt == null) {
             assertThat(serving()).containsExactly(n(2));
@@ -230,7 +230,7 @@ class PrimaryElectionTest {
             123 suspend           | log=9 unreachable cut=2, ok           | same
             123 suspend           | log=9 unreachable cut=4, ok           | 1
             123 suspend           | log=9 hung, ok, log=6                 | 3
-            123 suspend           | log=9 unreachable, ok, empty          | 2
+            123 suspend           | log=9 unreachable, ok, empty          | 1
             123 suspend           | log=9 committed=5 unreachable, ok, ok | 2
             123 suspend           | log=9 committed=6 unreachable, ok, ok | 1
             123 suspend           | log=9 unexamined, log=9               | 1
@@ -241,6 +241,9 @@ class PrimaryElectionTest {
             123 1 suspend         | log=9 hung, ok                        | 1
             format=13 123 suspend | log=9 unexamined, ok, ok              | 1
             123 suspend substitute=23 | log=9 hung, ok, ok                | 1
+            123 suspend           | log=9 unexamined, unreachable         | 1
+            123 suspend substitute=123 | unreachable, ok, ok              | 2 forked
+            123 1 suspend substitute=1 | unreachable, ok, ok              | 1 forked
             # Damaged copies
             123 suspend   | failed log=9, ok             | 2
             123 suspend   | failed log=9 committed=5, ok | 2
@@ -269,7 +272,7 @@ class PrimaryElectionTest {
     void anElectionWaitsWhileABetterCopyMayExist(String history, String servers, String expected) {
         state = history(history);
 
-        assertThat(outcome(state, PrimaryElection.resume(state, List.of(P), servers(state, servers))))
+        assertThat(outcome(state, PrimaryElection.resume(state, List.of(P), servers(state, servers), 2)))
                 .isEqualTo(expected);
     }
 
@@ -279,7 +282,16 @@ class PrimaryElectionTest {
         state = history("format=" + format + " 123 substitute=123");
         state = state.replay(NodeRestartPlanner.settle(state, servers(state, "arriving reported=9"), 2));
 
-        assertThat(outcome(state, PrimaryElection.resume(state, List.of(P), servers(state, "ok, ok, ok"))))
+        assertThat(outcome(state, PrimaryElection.resume(state, List.of(P), servers(state, "ok, ok, ok"), 2)))
+                .isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'unreachable, ok', 2", "'unexamined, ok, ok', same", "'unexamined, ok', 1", "'ok, ok, ok', 1"})
+    void aWinnerThatWillAcceptWritesAloneIsExaminedEvenIfOthersHaveItsLog(String servers, String expected) {
+        state = history("123 suspend");
+
+        assertThat(outcome(state, PrimaryElection.resume(state, List.of(P), servers(state, servers), 1)))
                 .isEqualTo(expected);
     }
 
@@ -297,7 +309,7 @@ class PrimaryElectionTest {
 
         assertThat(PrimaryElection.of(state, partition(), servers(state, "log=9 hung, ok"))
                         .describe())
-                .startsWith("only n1:34801 has the end of the log")
+                .startsWith("n1:34801 has the best copy, but")
                 .contains("see 'doctor', or start n3:34801, or accept the risk");
     }
 
@@ -322,7 +334,7 @@ class PrimaryElectionTest {
     void aCompleteFormerMemberIsNotElectedWithoutASuspension() {
         state = history("123 1 eligible=23");
 
-        assertThat(PrimaryElection.resume(state, List.of(P), servers(state, "ok, complete")))
+        assertThat(PrimaryElection.resume(state, List.of(P), servers(state, "ok, complete"), 2))
                 .isEmpty();
     }
 
@@ -337,7 +349,7 @@ class PrimaryElectionTest {
     private void settle(Clusters cluster) {
         MetaState before = state;
         state = state.replay(NodeRestartPlanner.settle(before, cluster.view(), 2))
-                .replay(PrimaryElection.resume(before, List.of(P), cluster.view()));
+                .replay(PrimaryElection.resume(before, List.of(P), cluster.view(), 2));
     }
 
     private String describe(Clusters cluster) {

@@ -49,9 +49,9 @@ public final class Reports {
                 .setBallot(ballot);
     }
 
-    /** Builds the report of a primary that was fenced for a suspension. It keeps its old ballot, because it says nothing about the log. */
+    /** Builds the report of a replica that was fenced for a suspension. It keeps its old ballot, because it says nothing about the log. */
     public static ReplicaReport fenced(Gpid gpid, long ballot, long suspensionBallot) {
-        return handedOver(gpid, ballot, 0).setFencedBallot(suspensionBallot);
+        return handedOver(gpid, ballot, 0).setRole(ReplicaRole.INACTIVE).setFencedBallot(suspensionBallot);
     }
 
     /** Builds the report of a replica that cannot be opened or created. */

@@ -6,7 +6,6 @@ import dev.sluice.common.rpc.Wire;
 import dev.sluice.replica.disk.DataDirectory;
 import dev.sluice.replica.driver.Replica;
 import dev.sluice.replica.driver.Reports;
-import dev.sluice.replica.replication.RoleName;
 import dev.sluice.replica.rpc.GroupMessages;
 import dev.sluice.wire.internal.PartitionDirective;
 import dev.sluice.wire.internal.ReplicaReport;
@@ -55,7 +54,10 @@ final class StalledReplicas {
     void onDirective(PartitionDirective directive) {
         Gpid gpid = Wire.gpid(directive.getGpid());
         HostPort primary = GroupMessages.configuration(directive).primary();
-        if (primary == null ? directive.isSetCommitLimit() : directive.isHandOver() && self.equals(primary)) {
+        boolean isSuspension = primary == null
+                && directive.isSetCommitLimit()
+                && !directive.getApp().isSetDroppedSecond();
+        if (isSuspension || (directive.isHandOver() && self.equals(primary))) {
             stops.put(gpid, directive);
         } else {
             stops.remove(gpid);
@@ -104,10 +106,13 @@ final class StalledReplicas {
                 replica.fence();
             }
             onReport.accept(Reports.handedOver(gpid, directive.getBallot(), directive.getSequence()));
-        } else if (replica != null && replica.view().role() == RoleName.PRIMARY) {
-            replica.fence();
-            onReport.accept(
-                    Reports.fenced(gpid, replica.view().configuration().ballot().number(), directive.getBallot()));
+        } else if (replica != null) {
+            // Even an inactive replica may have a directive in its queue that makes it the primary.
+            long ballot = replica.view().configuration().ballot().number();
+            if (ballot < directive.getBallot()) {
+                replica.fence();
+                onReport.accept(Reports.fenced(gpid, ballot, directive.getBallot()));
+            }
         }
     }
 }
