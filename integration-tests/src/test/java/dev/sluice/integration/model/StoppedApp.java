@@ -32,6 +32,7 @@ final class StoppedApp implements AutoCloseable {
     private final Stop stop;
     private final Event event;
     private final int primary;
+    private final boolean endsRetention;
     private final Entities entities;
     private final Gate gate;
     private final WaitingClient blocked;
@@ -60,6 +61,8 @@ final class StoppedApp implements AutoCloseable {
         // primaries.
         primary = List.of(Operation.values()).indexOf(operation) % StoppableCluster.SECONDARY;
         entities = new Entities(app.random, operation);
+        // The other events must not make a replica forget that a rollback needs its target.
+        endsRetention = event == Event.TIME_PASSES || (operation.isRollback() && app.random.nextBoolean());
         blocked = new WaitingClient(cluster, app.name, entities.at(Moment.BLOCKED));
         successor = new WaitingClient(cluster, app.name, entities.at(Moment.ABANDONED));
         duringPublish = new WaitingClient(cluster, app.name, entities.at(Moment.DURING_PUBLISH));
@@ -113,6 +116,9 @@ final class StoppedApp implements AutoCloseable {
             run().start(false);
             app.awaitStatus(BulkLoadStatus.BLS_DOWNLOADED);
         }
+        if (endsRetention) {
+            admin.setAppEnvs(app.name, Map.of(RETENTION, "0"));
+        }
         if (stop != Stop.COMMITTED) {
             app.writers.write(entities, Moment.AT_STOP, !blocksRedis());
         }
@@ -163,6 +169,8 @@ final class StoppedApp implements AutoCloseable {
         cluster.awaitMembers(app.id, SERVERS);
         if (event == Event.TIME_PASSES) {
             admin.setAppEnvs(app.name, Map.of(ModelledApp.HISTORY_ENV, ModelledApp.HISTORY_SECONDS));
+        }
+        if (endsRetention) {
             app.endRetention();
         }
         app.verifyReads();
@@ -171,7 +179,7 @@ final class StoppedApp implements AutoCloseable {
         if (scan != null) {
             scan.finish();
         }
-        if (event == Event.TIME_PASSES) {
+        if (endsRetention) {
             admin.deleteAppEnvs(app.name, List.of(RETENTION));
         }
     }
@@ -179,7 +187,7 @@ final class StoppedApp implements AutoCloseable {
     // ---- The events of an app
 
     void letTimePass() {
-        admin.setAppEnvs(app.name, Map.of(RETENTION, "0", ModelledApp.HISTORY_ENV, "1"));
+        admin.setAppEnvs(app.name, Map.of(ModelledApp.HISTORY_ENV, "1"));
         if (stop != Stop.COMMITTED) {
             writeExpiring(2, 1);
         }
