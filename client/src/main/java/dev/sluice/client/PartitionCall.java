@@ -265,15 +265,20 @@ final class PartitionCall<Q extends TBase<?, ?>, R extends TBase<?, ?>> implemen
             stamp = context.routing().writeFence().stamp(place.ballot());
             header = header.withStamp(stamp);
         }
-        int silenceMs = harmlessTwice
-                ? context.options().silenceMs()
-                : context.options().attemptTimeoutMs();
-        CompletableFuture<R> answer = !harmlessTwice && silenceMs >= timeout
-                ? context.rpc().call(server, code, header, request)
-                : context.rpc().call(server, code, header, request, silenceMs, () -> {
-                    onSilence(attempt, place);
-                    leaveIfDead(attempt, snapshot, place, server);
-                });
+        Runnable whenSilent = () -> {
+            onSilence(attempt, place);
+            leaveIfDead(attempt, snapshot, place, server);
+        };
+        int attemptMs = context.options().attemptTimeoutMs();
+        CompletableFuture<R> answer;
+        if (harmlessTwice) {
+            answer = context.rpc()
+                    .call(server, code, header, request, context.options().silenceMs(), whenSilent);
+        } else if (attemptMs < timeout) {
+            answer = context.rpc().callUnrepeatable(server, code, header, request, attemptMs, whenSilent);
+        } else {
+            answer = context.rpc().call(server, code, header, request);
+        }
         FutureCallbacks.run(answer, (reply, failure) -> {
             if (hedged != null) {
                 hedged.onOutcome(server, failure);

@@ -228,6 +228,17 @@ class FailoverTest {
     }
 
     @Test
+    void anIncrementThatWaitsForItsConnectionGoesToTheNewPrimary() {
+        cluster.rpc.cutOff(old);
+        cluster.move(partition, successor);
+
+        CompletableFuture<Long> incr = orders.incr(KEY, KEY, 1);
+        time.advance(ClientOptions.DEFAULTS.attemptTimeoutMs() + 100);
+
+        assertThat(incr).isCompletedWithValue(1L);
+    }
+
+    @Test
     void anUncertainWriteIsNotRepeatedByAClientThatDoesNotWantIt() {
         Table once = clientWith(ClientOptions.DEFAULTS.withoutRepeatedWrites()).table("orders");
         cluster.refuse(old, ErrorCode.ERR_TIMEOUT, ErrorCode.ERR_INVALID_STATE);

@@ -28,6 +28,7 @@ final class InProcessRpc implements RpcClient {
     private final EventLoop loop;
     private final Map<HostPort, RpcHandlers> servers = new HashMap<>();
     private final Set<HostPort> silent = new HashSet<>();
+    private final Set<HostPort> unreachable = new HashSet<>();
     /** {@code server code} of every request, in the order of sending. */
     final List<String> sent = Collections.synchronizedList(new ArrayList<>());
 
@@ -53,6 +54,12 @@ final class InProcessRpc implements RpcClient {
     /** Makes the server accept requests but never reply. */
     void silence(HostPort address) {
         silent.add(address);
+    }
+
+    /** Makes the attempts to connect hang. */
+    void cutOff(HostPort address) {
+        silent.add(address);
+        unreachable.add(address);
     }
 
     void resume(HostPort address) {
@@ -112,6 +119,20 @@ final class InProcessRpc implements RpcClient {
                 }
             });
         }
+        return answer;
+    }
+
+    @Override
+    public <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> callUnrepeatable(
+            HostPort target, Rpc<Q, R> rpc, RequestHeader header, Q request, int silenceMs, Runnable onSilence) {
+        if (!unreachable.contains(target)) {
+            return call(target, rpc, header, request, silenceMs, onSilence);
+        }
+        CompletableFuture<R> answer = new CompletableFuture<>();
+        loop.schedule(
+                silenceMs,
+                () -> answer.completeExceptionally(
+                        new RpcException(ErrorCode.ERR_TIMEOUT, "no connection").ofUnsent()));
         return answer;
     }
 

@@ -26,6 +26,15 @@ public interface RpcClient extends AutoCloseable {
     }
 
     /**
+     * Like the call with {@code onSilence}, for a request that must not be repeated once it is sent. If it still waits for its connection
+     * after {@code silenceMs}, it fails as {@linkplain RpcException#isUnsent unsent}, and may go to another server.
+     */
+    default <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> callUnrepeatable(
+            HostPort target, Rpc<Q, R> rpc, RequestHeader header, Q request, int silenceMs, Runnable onSilence) {
+        return call(target, rpc, header, request, silenceMs, onSilence);
+    }
+
+    /**
      * Opens an ordered, bidirectional stream on a dedicated connection, sending {@code Q} and receiving {@code R}. The peer accepts the
      * stream when the first frame arrives. The listener is called serially on a network thread; if the stream cannot be opened, only {@link
      * RpcStream.Listener#onClosed} is called.

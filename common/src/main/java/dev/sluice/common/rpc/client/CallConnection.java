@@ -257,7 +257,7 @@ final class CallConnection implements ClientConnection.User {
         List<Runnable> silent = new ArrayList<>();
         long earliest = Long.MAX_VALUE;
         for (PendingCall<?> call : pending.all()) {
-            if (call.deadlineNanos() - now <= 0) {
+            if (call.isExpired(now)) {
                 due.add(call);
                 continue;
             }

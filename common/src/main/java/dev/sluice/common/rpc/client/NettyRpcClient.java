@@ -82,6 +82,23 @@ public class NettyRpcClient implements RpcClient {
             Q request,
             int silenceMs,
             @Nullable Runnable onSilence) {
+        return send(target, rpc, header, request, silenceMs, onSilence, false);
+    }
+
+    @Override
+    public <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> callUnrepeatable(
+            HostPort target, Rpc<Q, R> rpc, RequestHeader header, Q request, int silenceMs, Runnable onSilence) {
+        return send(target, rpc, header, request, silenceMs, onSilence, true);
+    }
+
+    private <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> send(
+            HostPort target,
+            Rpc<Q, R> rpc,
+            RequestHeader header,
+            Q request,
+            int silenceMs,
+            @Nullable Runnable onSilence,
+            boolean endsIfUnsent) {
         CompletableFuture<R> future = new CompletableFuture<>();
         boolean greeted = rpc.taskCode().startsWith(InternalRpcs.PREFIX);
         if (greeted && helloDesk == null) {
@@ -112,7 +129,7 @@ public class NettyRpcClient implements RpcClient {
         long deadline = now + TimeUnit.MILLISECONDS.toNanos(Math.max(1, header.timeoutMs()));
         PendingCall<R> call = new PendingCall<>(rpc, future, frame, sequenceIdAt, deadline);
         if (onSilence != null && silenceMs < header.timeoutMs()) {
-            call.onSilence(now + TimeUnit.MILLISECONDS.toNanos(silenceMs), onSilence);
+            call.onSilence(now + TimeUnit.MILLISECONDS.toNanos(silenceMs), onSilence, endsIfUnsent);
         }
         submit(call, new Key(target, greeted, InternalRpcs.hasOwnConnection(rpc)));
         return future;

@@ -26,6 +26,7 @@ final class PendingCall<R extends TBase<?, ?>> {
     private int sequenceId;
     private boolean submittedAgain;
     private long silenceNanos;
+    private boolean endsIfUnsent;
     private @Nullable Runnable onSilence;
 
     PendingCall(Rpc<?, R> rpc, CompletableFuture<R> future, ByteBuf frame, int sequenceIdAt, long deadlineNanos) {
@@ -37,14 +38,19 @@ final class PendingCall<R extends TBase<?, ?>> {
         reply = rpc.newReply().get();
     }
 
-    long deadlineNanos() {
-        return deadlineNanos;
-    }
-
-    /** Sets the callback for a slow reply. Must be called before the call is submitted. */
-    void onSilence(long atNanos, Runnable task) {
+    /**
+     * Sets the callback for a slow reply. Must be called before the call is submitted.
+     *
+     * @param endsIfUnsent whether the call expires instead if it has not been sent by then
+     */
+    void onSilence(long atNanos, Runnable task, boolean endsIfUnsent) {
         silenceNanos = atNanos;
         onSilence = task;
+        this.endsIfUnsent = endsIfUnsent;
+    }
+
+    boolean isExpired(long nowNanos) {
+        return (endsIfUnsent && frame != null ? silenceNanos : deadlineNanos) - nowNanos <= 0;
     }
 
     /** The time of the next timer event: the silence callback if one is pending, otherwise the deadline. */

@@ -6,12 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.rpc.DataRpcs;
+import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.RpcException;
 import dev.sluice.common.rpc.RpcLimits;
 import dev.sluice.common.rpc.ServerIdentity;
 import dev.sluice.common.rpc.codec.ReplyFrame;
 import dev.sluice.common.rpc.transport.HelloHandshake;
 import dev.sluice.common.rpc.transport.RpcIo;
+import dev.sluice.wire.Blob;
+import dev.sluice.wire.WireLong;
 import dev.sluice.wire.data.ReadResponse;
 import dev.sluice.wire.data.UpdateResponse;
 import io.netty.buffer.ByteBuf;
@@ -29,6 +32,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class CallConnectionTest {
     @Test
@@ -60,6 +65,32 @@ class CallConnectionTest {
 
             assertThat(reply).isCompletedExceptionally();
             assertThat(frame.refCnt()).isZero();
+        }
+    }
+
+    /** With a cluster id, requests wait until the server has confirmed it. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void anUnrepeatableCallEndsAtItsSilenceOnlyIfItIsUnsent(boolean isHeldBack) throws Exception {
+        try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+                RpcIo io = RpcIo.start("test", 1);
+                NettyRpcClient client = new NettyRpcClient(io, null, RpcLimits.DEFAULT)) {
+            HostPort address = new HostPort("127.0.0.1", silent.getLocalPort());
+            RequestHeader header = RequestHeader.toServer(60_000);
+            if (isHeldBack) {
+                client.expectCluster("c1", false);
+            } else {
+                client.call(address, DataRpcs.CLEAR_SCANNER, header, WireLong.of(1))
+                        .join();
+            }
+            CompletableFuture<String> outcome = new CompletableFuture<>();
+
+            var unused = client.callUnrepeatable(
+                            address, DataRpcs.GET, header, Blob.of(new byte[1]), 1, () -> outcome.complete("silent"))
+                    .whenComplete((reply, failure) -> outcome.complete(
+                            failure instanceof RpcException known && known.isUnsent() ? "unsent" : "ended"));
+
+            assertThat(outcome.join()).isEqualTo(isHeldBack ? "unsent" : "silent");
         }
     }
 
