@@ -61,6 +61,11 @@ record AuditedResponder<R extends TBase<?, ?>>(
     }
 
     @Override
+    public boolean isDisconnected() {
+        return responder.isDisconnected();
+    }
+
+    @Override
     public void drop() {
         log("unanswered", app());
         responder.drop();

@@ -2,6 +2,7 @@ package dev.sluice.common.rpc.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
@@ -10,11 +11,13 @@ import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.common.rpc.DataRpcs;
 import dev.sluice.common.rpc.InternalRpcs;
 import dev.sluice.common.rpc.RequestHeader;
+import dev.sluice.common.rpc.Responder;
 import dev.sluice.common.rpc.Rpc;
 import dev.sluice.common.rpc.RpcException;
 import dev.sluice.common.rpc.RpcHandlers;
 import dev.sluice.common.rpc.RpcHandlers.Access;
 import dev.sluice.common.rpc.RpcLimits;
+import dev.sluice.common.rpc.client.NettyRpcClient;
 import dev.sluice.common.rpc.codec.GoldenBytesTest;
 import dev.sluice.common.rpc.codec.GoldenFrames;
 import dev.sluice.common.rpc.codec.MessageCodec;
@@ -23,6 +26,7 @@ import dev.sluice.wire.Blob;
 import dev.sluice.wire.WireLong;
 import dev.sluice.wire.WireString;
 import dev.sluice.wire.admin.ListAppsRequest;
+import dev.sluice.wire.admin.RecallAppRequest;
 import dev.sluice.wire.data.ReadResponse;
 import dev.sluice.wire.data.UpdateRequest;
 import dev.sluice.wire.data.UpdateResponse;
@@ -50,6 +54,7 @@ class ServerBehaviourTest {
     private static final int FRAME_MAX = 1 << 20;
 
     private final BlockingQueue<Long> cleared = new LinkedBlockingQueue<>();
+    private final BlockingQueue<Responder<?>> waiting = new LinkedBlockingQueue<>();
     private RpcIo io;
     private NettyRpcServer server;
     private HostPort address;
@@ -74,6 +79,10 @@ class ServerBehaviourTest {
                     responder.reply(WireString.of(command.getCmd() + command.getArguments()));
                     responder.fail(ErrorCode.ERR_UNKNOWN); // a second answer is ignored
                 })
+                .on(
+                        AdminRpcs.RECALL_APP,
+                        Access.CLIENTS,
+                        (caller, header, request, responder) -> waiting.add(responder))
                 .onOneWay(DataRpcs.CLEAR_SCANNER, Access.CLIENTS, (caller, header, id, responder) -> {
                     responder.reply(new dev.sluice.wire.WireNothing());
                     cleared.add(id.number());
@@ -104,6 +113,19 @@ class ServerBehaviourTest {
             assertThat(connection.receive()).isEqualTo(GoldenFrames.GET_REPLY);
             assertThat(connection.receive()).isEqualTo(GoldenFrames.GET_REPLY);
         }
+    }
+
+    @Test
+    void anAuditedRequestLearnsThatItsClientHasGone() throws InterruptedException {
+        Responder<?> responder;
+        try (NettyRpcClient client = new NettyRpcClient(io, null, RpcLimits.DEFAULT)) {
+            var unused = client.call(
+                    address, AdminRpcs.RECALL_APP, RequestHeader.toServer(60_000), new RecallAppRequest(1, ""));
+            responder = waiting.take();
+            assertThat(responder.isDisconnected()).isFalse();
+        }
+
+        await().until(responder::isDisconnected);
     }
 
     @Test
