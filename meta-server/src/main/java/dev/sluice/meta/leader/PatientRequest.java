@@ -19,6 +19,9 @@ final class PatientRequest<R extends TBase<?, ?>> implements Responder<R> {
     /** That of Pegasus' admin-cli. It outlasts the default grace period of a replica server. */
     private static final int UNKNOWN_TIMEOUT_MS = 10_000;
 
+    /** The least time that is left for the reply. A client that gets none cannot tell whether the request was executed. */
+    private static final long REPLY_MS_MIN = 100;
+
     private static final long WAIT_MS_MAX = 30_000;
     private static final long PAUSE_MS_MIN = 10;
     private static final long PAUSE_MS_MAX = 500;
@@ -41,7 +44,7 @@ final class PatientRequest<R extends TBase<?, ?>> implements Responder<R> {
         this.attempt = attempt;
         this.arrivalMs = leader.nowMs();
         long timeoutMs = header.knownTimeoutMs() > 0 ? header.knownTimeoutMs() : UNKNOWN_TIMEOUT_MS;
-        this.waitMs = Math.min(timeoutMs - timeoutMs / 10, WAIT_MS_MAX);
+        this.waitMs = Math.min(timeoutMs - Math.max(timeoutMs / 10, REPLY_MS_MIN), WAIT_MS_MAX);
     }
 
     void start() {

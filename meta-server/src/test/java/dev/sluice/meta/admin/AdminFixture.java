@@ -121,6 +121,15 @@ final class AdminFixture {
 
     static <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> send(
             RpcHandlers handlers, Rpc<Q, R> rpc, Q request, boolean isDisconnected) {
+        return send(handlers, rpc, request, isDisconnected, 1000);
+    }
+
+    <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> send(Rpc<Q, R> rpc, Q request, int timeoutMs) {
+        return send(handlers, rpc, request, false, timeoutMs);
+    }
+
+    private static <Q extends TBase<?, ?>, R extends TBase<?, ?>> CompletableFuture<R> send(
+            RpcHandlers handlers, Rpc<Q, R> rpc, Q request, boolean isDisconnected, int timeoutMs) {
         // The table stores each handler under its RPC's task code.
         @SuppressWarnings("unchecked")
         RpcHandlers.Entry<Q, R> entry = (RpcHandlers.Entry<Q, R>)
@@ -129,7 +138,7 @@ final class AdminFixture {
         RpcHandlers.Handler<Q, R> handler = Objects.requireNonNull(entry.handler());
         handler.handle(
                 new Caller(new HostPort("127.0.0.1", 5), null, 0),
-                RequestHeader.toServer(1000),
+                RequestHeader.toServer(timeoutMs),
                 request,
                 new Responder<>() {
                     @Override

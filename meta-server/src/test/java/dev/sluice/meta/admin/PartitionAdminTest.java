@@ -117,6 +117,19 @@ class PartitionAdminTest {
         assertThat(second).isCompletedWithValue("ERR_OK");
     }
 
+    /** The last retry of a client has only a remainder of its timeout. */
+    @Test
+    void aRequestWithLittleTimeIsRefusedWhileTheRefusalCanStillArrive() {
+        meta.care.node(n(5), NodeLiveness.SILENT).awaitsNodes = true;
+        ProposeBalancerRequest request = new ProposeBalancerRequest(Wire.gpid(P), actions("ADD_SECONDARY 5"));
+
+        CompletableFuture<String> error = meta.send(AdminRpcs.PROPOSE_BALANCER, request, 80)
+                .thenApply(reply -> reply.getErr().name());
+        meta.time.runDue();
+
+        assertThat(error).isCompletedWithValue("ERR_SERVICE_NOT_ACTIVE");
+    }
+
     @Test
     void aSecondMoveOfAPartitionWaits() {
         assertThat(propose(P, "UPGRADE_TO_PRIMARY 2", false)).isEqualTo("ERR_OK");
