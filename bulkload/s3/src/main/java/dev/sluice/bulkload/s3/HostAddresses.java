@@ -46,6 +46,9 @@ final class HostAddresses {
     private List<InetAddress> addresses = List.of();
     private long checkDueNanos = System.nanoTime();
 
+    /** Responses postpone a check only until then, because the name may have moved to other addresses. */
+    private long lookupDueNanos = System.nanoTime();
+
     /** Until then, requests survive an outage of the name service. Later, the addresses may belong to another server. */
     private long knownUntilNanos = System.nanoTime();
 
@@ -129,12 +132,13 @@ final class HostAddresses {
         synchronized (this) {
             // If no address answers in time, all may only be slow. The failures of requests then make them take turns.
             demote(tried.subList(0, Math.max(0, reached)));
+            lookupDueNanos = after(timeoutMs);
             checkDueNanos = after(probeMs);
         }
     }
 
     private synchronized boolean isCheckDue() {
-        return System.nanoTime() - checkDueNanos >= 0;
+        return System.nanoTime() - checkDueNanos >= 0 || System.nanoTime() - lookupDueNanos >= 0;
     }
 
     private synchronized boolean isKnown() {

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -139,6 +140,24 @@ final class S3AddressesTest {
             servers.get(1 - round % 2).fault = Fault.NONE;
             assertThat(read(store)).isEqualTo(CONTENT);
         }
+    }
+
+    @Test
+    void steadyRequestsFollowTheNameToANewAddress() throws Exception {
+        new Server(1);
+        new Server(2).fault = Fault.UNAVAILABLE;
+        AtomicReference<InetAddress> address = new AtomicReference<>(loopback(1));
+        BlockStore store = open(2000, host -> new InetAddress[] {address.get()});
+        assertThat(read(store)).isEqualTo(CONTENT);
+
+        address.set(loopback(2));
+
+        assertThatThrownBy(() -> {
+                    while (!Thread.currentThread().isInterrupted()) {
+                        read(store);
+                    }
+                })
+                .hasMessageContaining("503");
     }
 
     @Test
