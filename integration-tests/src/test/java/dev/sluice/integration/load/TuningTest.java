@@ -257,6 +257,8 @@ final class TuningTest {
         assertThat(terminal.run("", "remote_command meta." + SLOTS + " 1").code())
                 .isEqualTo(1);
         assertThat(terminal.run("", "remote_command data_dirs x").output()).contains("in the configuration file");
+        assertThat(terminal.run("", "remote_command -t meta-server " + SLOTS).output())
+                .contains("omit --node-type");
         assertThat(terminal.run("", "remote_command xyzzy").output()).contains("'help' and 'config.list'");
         for (String typo : List.of("max_concurrent_bulk_load_download_count", "downloading_count")) {
             assertThat(terminal.run("", "remote_command " + typo + " 1").output())

@@ -60,7 +60,7 @@ final class LostPartitionDiagnosis {
                                         ? PrimaryElection.of(state, partition, view)
                                                 .describe()
                                         : "no member is alive: "
-                                                + partition.configuration().members() + "; start one of them"
+                                                + partition.configuration().members() + "; start them"
                                                 + PrimaryElection.describeOverride(gpid, view)));
             }
         }

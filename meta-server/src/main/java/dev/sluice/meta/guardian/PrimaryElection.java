@@ -306,8 +306,8 @@ public final class PrimaryElection {
         } else if (longer.isEmpty()
                 && best.filter(node -> isProven(node) || findDoubt(node).isEmpty())
                         .isPresent()) {
-            cause = best.orElseThrow() + " has the best copy, but its disk and links are not known to work:"
-                    + " wait 10 s, then see 'doctor'" + (awaited.isEmpty() ? "" : ", or start " + names(awaited));
+            cause = describeDoubtfulServer(best.orElseThrow())
+                    + (awaited.isEmpty() ? "" : ", or start " + names(awaited));
         } else if (awaited.isEmpty() && !partition.substitutes().isEmpty()) {
             cause = "no complete copy is known, because the data on "
                     + names(List.copyOf(partition.substitutes().keySet()))
@@ -321,6 +321,17 @@ public final class PrimaryElection {
                             .toList()) + " (after a crash and a reboot, start it at that address)";
         }
         return cause + describeOverride(partition.gpid(), view);
+    }
+
+    private String describeDoubtfulServer(HostPort best) {
+        List<HostPort> cut = holders().stream()
+                .filter(node -> view.health(best).links().cut().contains(node)
+                        || view.health(node).links().cut().contains(best))
+                .toList();
+        return best + " has the best copy, but "
+                + (cut.isEmpty()
+                        ? "its disk and links are not known to work: wait 10 s, then see 'doctor'"
+                        : "no working link to " + names(cut) + ": repair the network or firewall");
     }
 
     /** The end of a sentence that names the copies that were set aside, and the command which assigns a primary at once. */

@@ -313,6 +313,16 @@ class PrimaryElectionTest {
                 .contains("see 'doctor', or start n3:34801, or accept the risk");
     }
 
+    @ParameterizedTest
+    @CsvSource({"'log=9 unexamined cut=2, ok'", "'log=9 unexamined, cut=1'"})
+    void aWaitForABrokenLinkNamesBothEnds(String servers) {
+        state = history("123 suspend");
+
+        assertThat(PrimaryElection.of(state, partition(), servers(state, servers))
+                        .describe())
+                .startsWith("n1:34801 has the best copy, but no working link to n2:34801: repair");
+    }
+
     @Test
     void aLastMemberThatCouldWriteAloneIsTheOnlyVoter() {
         state = history("123 1");

@@ -190,7 +190,10 @@ public final class RemoteCommand {
             printLines(session, shown);
         }
         if (!failed.isEmpty()) {
-            String advice = isUnknown ? suggest(admin, command, all) : "";
+            String advice = isUnknown
+                    ? suggest(admin, command, all)
+                            + (targets.type.equals("all") ? "" : " Other servers may have it: omit --node-type.")
+                    : "";
             if (isForPerson) {
                 throw new ShellFailure(
                         isUnknown

@@ -123,7 +123,7 @@ final class PendingCall<R extends TBase<?, ?>> {
             if (frameOfReply.error() == ErrorCode.ERR_CAPACITY_EXCEEDED
                     && rpc.taskCode().startsWith(DataRpcs.PREFIX)) {
                 why +=
-                        "; a write gets this error while the replicas' links or disks cannot keep up, a disk is nearly full, or a load or rollback limits the writes that it must copy";
+                        "; a write gets this error while a replica does not answer, the replicas' links or disks cannot keep up, a disk is nearly full, or a load or rollback limits the writes that it must copy";
             }
             String message = MessageCodec.readErrorMessage(frameOfReply.result());
             future.completeExceptionally(

@@ -122,7 +122,9 @@ class CallConnectionTest {
         new PendingCall<>(DataRpcs.PUT, reply, Unpooled.EMPTY_BUFFER, 0, 0)
                 .complete(new ReplyFrame(ErrorCode.ERR_CAPACITY_EXCEEDED, 1, Unpooled.EMPTY_BUFFER));
 
-        assertThatThrownBy(reply::join).hasMessageContainingAll("links or disks cannot keep up", "a load or rollback");
+        assertThatThrownBy(reply::join)
+                .hasMessageContainingAll(
+                        "a replica does not answer", "links or disks cannot keep up", "a load or rollback");
     }
 
     private record Closings(List<RpcException> reasons) implements ClientConnection.User {
