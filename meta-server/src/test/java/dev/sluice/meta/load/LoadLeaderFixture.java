@@ -110,6 +110,7 @@ abstract class LoadLeaderFixture {
     final StoreThreads threads = new StoreThreads();
     final Set<Gpid> told = ConcurrentHashMap.newKeySet();
     volatile int nodeIngestingMax = 4;
+    volatile long newestEpoch;
     final Map<HostPort, Integer> publishesMax = new ConcurrentHashMap<>();
     final LoadOptions options = new LoadOptions("full", 2, 3, () -> nodeIngestingMax);
     final LoadDriver driver = new LoadDriver(leader, loop, stores, threads, new FakeNodes(), loadFaults, options);
@@ -196,7 +197,7 @@ abstract class LoadLeaderFixture {
 
         @Override
         public long newestEpoch() {
-            return 0;
+            return newestEpoch;
         }
 
         @Override
