@@ -63,7 +63,7 @@ enum Event {
             cluster.start(SECONDARY);
         }
     },
-    /** The servers with primaries crash and restart, one after the other. */
+    /** The servers with primaries crash and restart in turn. */
     FAILOVER {
         @Override
         void hit(StoppableCluster cluster) throws IOException {
