@@ -400,6 +400,18 @@ struct QueryPlacementResponse {
 
 // Sluice extension.
 /** Internal: not part of the Java API, and may change in any release. */
+struct QueryStatusRequest {
+    1: optional string appName;                     // only this app, with its columns and its load history
+}
+
+/** Internal: not part of the Java API, and may change in any release. */
+struct QueryStatusResponse {
+    1: base.WireErrorCode err = {};
+    2: string json = "";                            // a ClusterStatus
+}
+
+// Sluice extension.
+/** Internal: not part of the Java API, and may change in any release. */
 struct CheckStopRequest {
     1: list<string> nodes = [];
     2: list<string> racks = [];

@@ -53,6 +53,7 @@ struct ExportCheck {
     4: optional string snapshot;     // of a lake table, for the load history
     5: optional i64 writtenAtMs;     // when the input's files were written, if that is known
     6: optional list<string> aliases; // earlier values of content for the same rows, such as before a compaction
+    7: optional string input;        // the files or the table that the user named, for the load history
 }
 
 struct ExportVerdict {
@@ -111,6 +112,7 @@ struct QueryBulkLoadRequest {
     1: string appName = "";
     1001: optional i32 appId;        // Sluice extension, instead of the name
     1002: optional i64 loadId;       // Sluice extension: this load if it is still known, otherwise the latest
+    1003: optional bool wantsSlots;  // Sluice extension, for LoadDetails.slots
 }
 
 // The load state of one replica.
@@ -140,6 +142,8 @@ struct LoadDetails {
     6: optional bool checksSize;             // the size guard has not decided yet
     7: optional string writes;          // of a load that has succeeded: what it did to client writes and merged rows
     8: optional bool dropsRows;         // with writes: it has dropped or may have overwritten some
+    9: optional bool blocksWrites;      // Redis writes and entity deletes fail meanwhile
+    10: optional map<string, list<i32>> slots;  // by server, for all apps: the download slots in use, the limit, and the number of waiters
 }
 
 // Sluice extension: what a load, one of its partitions or a replica does or waits for.
@@ -200,6 +204,8 @@ struct LoadHistoryItem {
     17: string reason = "";
     18: optional i64 dataAtMs;       // unset if unknown
     19: optional string snapshot;    // of a lake table
+    20: optional string input;       // unset unless `sluice load` has started the load, since format version 15
+    21: optional i64 records;        // the entities of a table; unset if unknown
 }
 
 /** Internal: not part of the Java API, and may change in any release. */

@@ -11,7 +11,7 @@ include "bulkload.thrift"
 // ---- Every connection between servers begins with this (SLUICE_HELLO)
 
 // The newest format version that this release reads. docs/reference/formats.md lists what each version introduced.
-const i32 FORMAT_VERSION = 14
+const i32 FORMAT_VERSION = 15
 
 struct Hello {
     1: i32 formatVersion;            // the version that the sender writes
@@ -185,6 +185,8 @@ struct Beat {
     21: optional bool requiresSignatures;    // it has a bulk_load_public_key
     22: optional map<string, LinkHealth> links;  // by peer; absent from 0.9.0 and earlier
     30: optional list<string> discardable;  // as "1.0": partitions with a copy that was set aside, and whose delay has passed or whose app may have expired
+    40: optional list<i32> slots;            // for downloads: those in use, the limit, and the number of waiters
+    41: optional string refusal;             // why the server refuses client writes, with the remedy
 }
 
 // SLUICE_PROBE: a stream whose receiver returns each frame. SLUICE_PROBE_BACK: the meta leader has a follower probe the leader's port.

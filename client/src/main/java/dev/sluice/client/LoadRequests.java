@@ -7,6 +7,7 @@ import dev.sluice.wire.bulkload.ClearBulkLoadStateResponse;
 import dev.sluice.wire.bulkload.ControlBulkLoadRequest;
 import dev.sluice.wire.bulkload.ControlBulkLoadResponse;
 import dev.sluice.wire.bulkload.ExportCheck;
+import dev.sluice.wire.bulkload.LoadHistoryItem;
 import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.bulkload.PrefetchBulkLoadRequest;
 import dev.sluice.wire.bulkload.PrefetchBulkLoadResponse;
@@ -27,7 +28,11 @@ record LoadRequests(AdminCalls calls) {
     CompletableFuture<StartBulkLoadResponse> sendLoad(
             LoadSource source, LoadConditions conditions, ExportCheck check, boolean isDryRun) {
         StartBulkLoadRequest request = conditions.applyTo(request(source));
-        if (check.isIfNewer() || check.isSetSnapshot() || !check.getContent().isEmpty() || request.isSetAsOfMs()) {
+        if (check.isIfNewer()
+                || check.isSetSnapshot()
+                || check.isSetInput()
+                || !check.getContent().isEmpty()
+                || request.isSetAsOfMs()) {
             request.setExportCheck(check);
         }
         return isDryRun
@@ -100,14 +105,18 @@ record LoadRequests(AdminCalls calls) {
     }
 
     CompletableFuture<List<LoadHistoryEntry>> loadHistory(String app) {
+        return queryHistory(app)
+                .thenApply(loads -> loads.stream().map(LoadHistoryEntry::of).toList());
+    }
+
+    CompletableFuture<List<LoadHistoryItem>> queryHistory(String app) {
         return calls.call(
                         "load history of app '" + app + "'",
                         AdminRpcs.QUERY_LOAD_HISTORY,
                         new QueryBulkLoadRequest(app),
                         QueryLoadHistoryResponse::getErr,
                         QueryLoadHistoryResponse::getHintMsg)
-                .thenApply(reply ->
-                        reply.getLoads().stream().map(LoadHistoryEntry::of).toList());
+                .thenApply(QueryLoadHistoryResponse::getLoads);
     }
 
     CompletableFuture<QueryLoadTargetResponse> query(QueryLoadTargetRequest request) {

@@ -5,6 +5,7 @@ import static dev.sluice.client.ClientException.await;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.FormatFeature;
 import dev.sluice.common.Internal;
+import dev.sluice.common.status.Progress;
 import dev.sluice.wire.admin.BackupItem;
 import dev.sluice.wire.admin.CreateAppResponse;
 import dev.sluice.wire.admin.QueryBackupStatusRequest;
@@ -27,6 +28,7 @@ import java.util.OptionalInt;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Starts long operations and follows each by app id and operation id. The queries of {@link AdminClient} describe the latest operation
@@ -73,14 +75,21 @@ public final class OperationTracker {
 
     /** Replicas refuse the guarded writes that a load would discard unasked, and a hold can make that last for hours. */
     public static Optional<String> findHoldWarning(String app, LoadMode mode, LoadConditions conditions) {
-        return mode == LoadMode.REPLACE
-                        && conditions.holds()
-                        && conditions.asOf().isEmpty()
-                        && !conditions.discardsWrites()
+        return blocksWrites(mode, conditions) && conditions.holds()
                 ? Optional.of(
                         "Redis writes and entity deletes in app '" + app
                                 + "' fail for the whole hold, until this replace is published or canceled. To allow them, load with --as-of, which keeps them, or with --discard-writes")
                 : Optional.empty();
+    }
+
+    /** The sentence for the start of a load that blocks writes, unless {@link #findHoldWarning} covers it. */
+    public static Optional<String> findBlockedWrites(LoadMode mode, LoadConditions conditions) {
+        return Optional.of("Redis writes and entity deletes fail while this load runs.")
+                .filter(any -> blocksWrites(mode, conditions) && !conditions.holds());
+    }
+
+    private static boolean blocksWrites(LoadMode mode, LoadConditions conditions) {
+        return mode == LoadMode.REPLACE && conditions.asOf().isEmpty() && !conditions.discardsWrites();
     }
 
     /** Pauses, resumes or cancels a load, and returns the meta leader's warning. */
@@ -178,15 +187,24 @@ public final class OperationTracker {
 
     /** A repeatable query for the status of a load. */
     public Supplier<LoadStatus> followLoad(OperationId load) {
+        return followLoad(load, null);
+    }
+
+    /** @param onProgress gets the progress of each server, with its slots, before each query returns */
+    public Supplier<LoadStatus> followLoad(OperationId load, @Nullable Consumer<Progress> onProgress) {
         Followed followed = new Followed("load", load);
         return () -> {
             QueryBulkLoadRequest request = new QueryBulkLoadRequest(load.app());
             if (followed.appId != 0) {
                 request.setAppId(followed.appId).setLoadId(followed.id);
             }
-            QueryBulkLoadResponse reply = await(admin.loads().query(request));
+            QueryBulkLoadResponse reply =
+                    await(admin.loads().query(onProgress == null ? request : request.setWantsSlots(true)));
             if (reply.isSetAppId() && !followed.accept(reply.getAppId(), reply.getLoadId())) {
                 throw followed.unknown(reply.isSetLoadId() ? "a newer load has replaced it" : "it was cleared");
+            }
+            if (onProgress != null) {
+                onProgress.accept(Progress.of(reply));
             }
             return LoadStatus.of(reply);
         };
@@ -215,6 +233,12 @@ public final class OperationTracker {
 
     /** A repeatable query for the status of an app checkpoint; empty if there is none to follow. */
     public Supplier<Optional<CheckpointStatus>> followCheckpoint(OperationId checkpoint) {
+        return followCheckpoint(checkpoint, progress -> {});
+    }
+
+    /** @param onProgress gets the progress of each server before a query returns */
+    public Supplier<Optional<CheckpointStatus>> followCheckpoint(
+            OperationId checkpoint, Consumer<Progress> onProgress) {
         Followed followed = new Followed("checkpoint", checkpoint);
         return () -> {
             QueryBackupStatusRequest request = followed.appId == 0
@@ -224,6 +248,7 @@ public final class OperationTracker {
             if (latest.isEmpty() && followed.id != 0) {
                 throw followed.unknown(followed.appId == 0 ? "the app was dropped or renamed" : "the app was dropped");
             }
+            latest.map(Progress::of).ifPresent(onProgress);
             return latest.map(item -> followed.accept(item.getAppId(), item.getBackupId())
                     ? CheckpointStatus.of(item)
                     : findInStore(followed, item));

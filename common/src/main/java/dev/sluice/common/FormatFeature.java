@@ -123,6 +123,8 @@ public enum FormatFeature {
     STORE_FAULT_KINDS(14),
     /** A partition with too few members records the former members that may replace its primary, and what that primary may commit. */
     ELIGIBLE_REPLICAS(14),
+    /** The load history records the input of {@code sluice load}, and the number of records in a table. */
+    LOAD_INPUTS(15),
     ;
 
     private final int since;

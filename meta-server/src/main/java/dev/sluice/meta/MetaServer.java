@@ -187,6 +187,7 @@ public final class MetaServer implements AutoCloseable {
                 new MetaWiring.World(
                         self,
                         raft.members()::addresses,
+                        () -> MemberCommands.liveness(raft.members(), silentMsMax),
                         loop,
                         owner,
                         stores,
@@ -276,11 +277,8 @@ public final class MetaServer implements AutoCloseable {
                 routes,
                 calls,
                 guard,
-                owner::state,
-                () -> MemberCommands.liveness(raft.members(), silentMsMax),
                 () -> owner.findLeader().map(addresses.own()::asListed),
                 loop,
-                owner.clock()::medianMs,
                 () -> config.get(MetaOptions.PAGE_ACTIONS),
                 this::pageHosts);
         RouteTargetApp.register(routes, owner::state);

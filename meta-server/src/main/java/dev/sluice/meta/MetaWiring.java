@@ -23,6 +23,7 @@ import dev.sluice.meta.admin.MetaIdentity;
 import dev.sluice.meta.admin.PartitionAdmin;
 import dev.sluice.meta.admin.PlacementHandlers;
 import dev.sluice.meta.admin.ReplicaSlots;
+import dev.sluice.meta.admin.StatusHandler;
 import dev.sluice.meta.backup.BackupDriver;
 import dev.sluice.meta.backup.BackupFiles;
 import dev.sluice.meta.checkpoint.CheckpointAges;
@@ -141,6 +142,7 @@ public record MetaWiring(
      * The external dependencies of a meta server.
      *
      * @param servers the current members of the group, including this server; thread-safe
+     * @param liveness whether each of them is alive
      * @param leader not started yet; the caller starts it once all listeners are registered
      * @param storeThreads run blocking calls to block stores
      * @param rpc the client for the other servers of the group
@@ -154,6 +156,7 @@ public record MetaWiring(
     public record World(
             HostPort self,
             Supplier<List<HostPort>> servers,
+            Supplier<Map<HostPort, Boolean>> liveness,
             EventLoop loop,
             MetaLeader leader,
             BlockStores stores,
@@ -306,28 +309,41 @@ public record MetaWiring(
         new ForgetNodeRemoteCommand(owner, registry).register(world.commands());
         BalanceCommands.register(
                 world.commands(), config, () -> guardianDriver.moves().values(), ignoredApps);
-        new AdminHandlers(
-                        owner,
-                        () -> liveNodes(registry),
-                        config,
-                        new MetaIdentity(
-                                world.self(),
-                                config.get(MetaOptions.CLUSTER_NAME),
-                                world.servers(),
-                                format::describe,
-                                config.get(MetaOptions.NODE_GRACE_MS)),
-                        partitionAdmin,
-                        loads.nodes(),
-                        recovery,
-                        world.commands(),
-                        world.commandExecutor())
-                .register(handlers);
+        AdminHandlers admin = new AdminHandlers(
+                owner,
+                () -> liveNodes(registry),
+                config,
+                new MetaIdentity(
+                        world.self(),
+                        config.get(MetaOptions.CLUSTER_NAME),
+                        world.servers(),
+                        format::describe,
+                        config.get(MetaOptions.NODE_GRACE_MS)),
+                partitionAdmin,
+                loads.nodes(),
+                recovery,
+                world.commands(),
+                world.commandExecutor());
+        admin.register(handlers);
         LeaderGate gate = new LeaderGate(owner, world.self(), handlers, recovery != null);
         LoadHandlers loadHandlers =
                 new LoadHandlers(owner, loop, loads, loadOptions, guardianDriver::keptUntilMs, errors::of);
         loadHandlers.register(gate);
         new PrefetchHandler(owner, loads, loadOptions, world.rpc()).register(gate);
-        new PlacementHandlers(partitionAdmin, freeze, keptEpochs::findOnlyCopy, nodeOptions.minReplicaCount())
+        PlacementHandlers placement =
+                new PlacementHandlers(partitionAdmin, freeze, keptEpochs::findOnlyCopy, nodeOptions.minReplicaCount());
+        placement.register(gate);
+        new StatusHandler(
+                        owner,
+                        registry,
+                        partitionAdmin,
+                        admin,
+                        placement,
+                        loadHandlers,
+                        loads,
+                        checkpoints,
+                        world.liveness(),
+                        nodeOptions.minReplicaCount())
                 .register(gate);
         LiveNodes live = () -> liveNodes(registry);
         MetaBackupDirectory metaBackups = new MetaBackupDirectory(backupRoot);
@@ -483,6 +499,12 @@ public record MetaWiring(
         public boolean isLive(HostPort node) {
             NodeRegistry known = registry.get();
             return known != null && !known.isDead(node);
+        }
+
+        @Override
+        public Map<String, List<Integer>> slots() {
+            NodeRegistry known = registry.get();
+            return known == null ? Map.of() : known.slots();
         }
 
         @Override

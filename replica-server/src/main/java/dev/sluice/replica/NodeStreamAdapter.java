@@ -23,6 +23,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -32,7 +33,7 @@ final class NodeStreamAdapter implements Replicas.Listener, NodeStream.Node {
     private final AppSpace space;
     private final ClusterValueApplier clusterValues;
     private final String rack;
-    private final boolean requiresSignatures;
+    private final Consumer<Beat> describeServer;
     private final IntSupplier publishesMax;
     private volatile @Nullable Replicas replicas;
     private volatile @Nullable NodeStream stream;
@@ -43,13 +44,13 @@ final class NodeStreamAdapter implements Replicas.Listener, NodeStream.Node {
             AppSpace space,
             ClusterValueApplier clusterValues,
             String rack,
-            boolean requiresSignatures,
+            Consumer<Beat> describeServer,
             IntSupplier publishesMax) {
         this.data = data;
         this.space = space;
         this.clusterValues = clusterValues;
         this.rack = rack;
-        this.requiresSignatures = requiresSignatures;
+        this.describeServer = describeServer;
         this.publishesMax = publishesMax;
     }
 
@@ -122,7 +123,7 @@ final class NodeStreamAdapter implements Replicas.Listener, NodeStream.Node {
     @Override
     public void describeHealth(Beat beat) {
         Objects.requireNonNull(health).describe(beat);
-        beat.setAppSizes(space.sizes()).setRequiresSignatures(requiresSignatures);
+        describeServer.accept(beat.setAppSizes(space.sizes()));
     }
 
     @Override

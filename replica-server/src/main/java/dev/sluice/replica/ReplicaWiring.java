@@ -59,6 +59,7 @@ import dev.sluice.replica.upkeep.MaintenanceServices;
 import dev.sluice.replica.upkeep.NodeScrubs;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -205,7 +206,10 @@ public record ReplicaWiring(
                 space,
                 new ClusterValueApplier(config),
                 config.get(ReplicaOptions.RACK),
-                !config.get(LoadSettings.PUBLIC_KEY).isEmpty(),
+                beat -> beat.setRequiresSignatures(
+                                !config.get(LoadSettings.PUBLIC_KEY).isEmpty())
+                        .setSlots(world.loads().slots().usage())
+                        .setRefusal(findRefusal(config, world.disks()).orElse(null)),
                 world.throttle()::processorsMax);
         Replicas replicas = new Replicas(
                 services,
@@ -311,6 +315,19 @@ public record ReplicaWiring(
             replicas.close();
             closing.stop();
         });
+    }
+
+    /** Why this server refuses client writes, with the remedy. */
+    private static Optional<String> findRefusal(Config config, DataDirectories disks) {
+        if (config.get(ReplicaOptions.DENY_CLIENTS)) {
+            return Optional.of("it drops all client requests; send it the remote command 'replica.deny-client false'");
+        }
+        return disks.usable().stream()
+                .filter(disk -> config.get(ReplicaOptions.REJECT_WRITES_WHEN_FULL)
+                        && disks.headroom(disk.path()).isExhausted())
+                .findFirst()
+                .map(disk -> disk.path() + " has less than " + disks.availablePercentMin()
+                        + " % free space; free some, or add servers");
     }
 
     private static boolean lacksDirectories(World world) {

@@ -1,10 +1,16 @@
 package dev.sluice.shell.display;
 
+import dev.sluice.common.view.CountFormat;
 import dev.sluice.shell.cli.ShellFailure;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** Formats sizes, durations and progress in human-readable form. */
 public final class DisplayFormats {
@@ -15,16 +21,7 @@ public final class DisplayFormats {
 
     /** Formats a size, such as {@code 12.3 MiB}. */
     public static String bytes(long bytes) {
-        String[] units = {"B", "KiB", "MiB", "GiB", "TiB"};
-        int unit = 0;
-        double number = (double) bytes;
-        while (number >= 1024 && unit < units.length - 1) {
-            number /= 1024;
-            unit++;
-        }
-        return unit == 0
-                ? String.format(Locale.ROOT, "%.0f %s", number, units[unit])
-                : String.format(Locale.ROOT, "%.1f %s", number, units[unit]);
+        return CountFormat.bytes(bytes);
     }
 
     /** Formats a duration as {@code 1:02} or {@code 1:02:03}. */
@@ -61,6 +58,22 @@ public final class DisplayFormats {
             return time.toSeconds() + "s";
         }
         return minutes % 1440 == 0 ? minutes / 1440 + "d" : minutes % 60 == 0 ? minutes / 60 + "h" : minutes + "m";
+    }
+
+    public static String capitalize(String text) {
+        return text.isEmpty() ? text : text.substring(0, 1).toUpperCase(Locale.ROOT) + text.substring(1);
+    }
+
+    /** Counts the records of a table, and otherwise the rows; empty if both are unknown. */
+    public static String count(@Nullable Long records, @Nullable Long rows) {
+        return records != null ? CountFormat.of(records, "record") : rows != null ? CountFormat.of(rows, "row") : "";
+    }
+
+    /** Formats a Unix time to the minute, with its zone. */
+    public static String minute(long ms, ZoneId zone) {
+        return DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm z", Locale.ROOT)
+                .format(Instant.ofEpochMilli(ms)
+                        .atZone(zone.normalized().equals(ZoneOffset.UTC) ? ZoneId.of("UTC") : zone));
     }
 
     /** Formats a progress bar, such as {@code [###############---------------] 50%}. */

@@ -1,52 +1,42 @@
 package dev.sluice.shell.display;
 
 import dev.sluice.client.LoadStatus;
-import dev.sluice.common.HostPort;
 import dev.sluice.common.time.RateMeter;
 import dev.sluice.common.view.ReasonKind;
 import dev.sluice.common.view.ReasonKind.Effect;
 import dev.sluice.common.view.SharedNotes;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.LoadReason;
-import dev.sluice.wire.bulkload.PartitionBulkLoadState;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Renders a load's status as text: a headline for the app, then the partitions, unfinished ones first. */
+/** Renders a load's status for a log or a pipe. Released programs parse these lines; terminals get {@link WorkView}. */
 public final class LoadView {
-    private static final int PARTITIONS_SHOWN_MAX = 16;
     private static final Set<ReasonKind> DOWNLOADS =
             Set.of(ReasonKind.SLOT_QUEUE, ReasonKind.SLOT_BLOCKED, ReasonKind.DOWNLOADING);
 
     private final LoadStatus status;
     private final Optional<LoadStatus.Transfer> transfer;
-    /** The reason each waiting partition is blocked, by partition index. */
-    private final Map<Integer, String> waiting;
-
     private final RateMeter percentMeter;
 
     /** @param percentMeter tracks the rate of {@link #percent}; used if the server reports no transfer rate */
     public LoadView(LoadStatus status, RateMeter percentMeter) {
         this.status = status;
         this.transfer = status.details().flatMap(LoadStatus.Details::transfer);
-        this.waiting = status.details().map(LoadStatus.Details::waiting).orElse(Map.of());
         this.percentMeter = percentMeter;
     }
 
-    /** Shows all lines on a terminal. Otherwise prints the headline at each change of the status or its obstacles, and every 10% of progress. */
+    /** Prints the headline at each change of the status or its obstacles, and every 10% of progress. */
     public void showOn(ProgressDisplay display) {
         // Throttles come and go within seconds, so only the first appearance of each kind adds to a log.
         LoadExplanation.delays(status, Effect.THROTTLE).forEach(reason -> display.repeatStepOnceFor(reason.getKind()));
-        display.showStep(step(), display.isTerminal() ? lines(PARTITIONS_SHOWN_MAX) : summary());
+        display.showStep(step(), summary());
     }
 
     /** Changes whenever the summary is worth printing again. */
@@ -98,26 +88,6 @@ public final class LoadView {
         return line.toString();
     }
 
-    /** Returns the headline, the server's note, and up to {@code partitionsMax} partition lines. */
-    List<String> lines(int partitionsMax) {
-        List<String> lines = new ArrayList<>();
-        lines.add(headline());
-        String note = status.details().map(LoadView::note).orElse(status.hint());
-        if (!note.isEmpty()) {
-            lines.add("  " + note);
-        }
-        List<Integer> order = new ArrayList<>();
-        for (int i = 0; i < status.partitions().size(); i++) {
-            order.add(i);
-        }
-        order.sort((one, other) -> Boolean.compare(isDone(one), isDone(other)));
-        order.stream().limit(partitionsMax).forEach(index -> lines.add(partitionLine(index)));
-        if (order.size() > partitionsMax) {
-            lines.add("  and " + (order.size() - partitionsMax) + " more partitions");
-        }
-        return lines;
-    }
-
     /**
      * Returns the progress of the load's current phase. Download progress never decreases, even while a new meta leader is still collecting
      * reports.
@@ -131,11 +101,6 @@ public final class LoadView {
                         (int) percentMeter.last(),
                         transfer.map(LoadStatus.Transfer::percent).orElseGet(status::downloadPercent));
         };
-    }
-
-    /** Returns details that the partition lines do not cover. */
-    private static String note(LoadStatus.Details details) {
-        return details.moreWaiting() > 0 ? details.moreWaiting() + " more partitions are waiting" : details.note();
     }
 
     private String speed() {
@@ -166,50 +131,6 @@ public final class LoadView {
                         .findFirst()
                         .map(text -> " " + text.replaceFirst(" \\(.*", ""))
                         .orElse("");
-    }
-
-    private boolean isDone(int index) {
-        return switch (status.partitions().get(index).status()) {
-            case BLS_DOWNLOADED, BLS_SUCCEED -> true;
-            default -> false;
-        };
-    }
-
-    private String partitionLine(int index) {
-        LoadStatus.Partition partition = status.partitions().get(index);
-        String progress = progress(index, partition);
-        String why = waiting.getOrDefault(index, "");
-        String replicas = partition.replicas().entrySet().stream()
-                .map(replica -> replicaText(replica.getKey(), replica.getValue()))
-                .collect(Collectors.joining(", "));
-        return String.format(
-                        Locale.ROOT,
-                        "  %4d %-16s %4s %s",
-                        index,
-                        partition.status(),
-                        progress,
-                        why.isEmpty() ? replicas : why)
-                .stripTrailing();
-    }
-
-    /** Returns the partition's download percentage, or an empty string during ingestion, when it is meaningless. */
-    private String progress(int index, LoadStatus.Partition partition) {
-        if (isDone(index)) {
-            return "100%";
-        }
-        return partition.status() == BulkLoadStatus.BLS_INGESTING
-                ? ""
-                : partition.downloadPercent(status.maxReplicaCount()) + "%";
-    }
-
-    private static String replicaText(HostPort server, PartitionBulkLoadState state) {
-        StringBuilder text = new StringBuilder(server.toString());
-        if (state.isSetIngestStatus()) {
-            text.append(' ').append(state.getIngestStatus());
-        } else if (state.isSetDownloadProgress()) {
-            text.append(' ').append(state.getDownloadProgress()).append('%');
-        }
-        return text.toString();
     }
 
     /** Tells what a successful load did to client writes: as a warning if it has dropped rows, and otherwise as a note. */

@@ -6,6 +6,8 @@ import java.io.PrintWriter;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,22 +19,26 @@ public final class ProgressDisplay implements AutoCloseable {
     private static final long PLAIN_INTERVAL_MS = 10_000;
 
     private static final String ERASE_BELOW = "\u001b[J";
-    private static final String WRAP_OFF = "\u001b[?7l";
-    private static final String WRAP_ON = "\u001b[?7h";
 
     private final PrintWriter out;
     private final boolean isTerminal;
+    private final Supplier<Screen> screens;
     private final Set<String> topics = new HashSet<>();
     private volatile long shownAtMs;
     private @Nullable Object lastStep;
-    private int linesOnScreen;
+    private List<String> onScreen = List.of();
 
     public ProgressDisplay(PrintWriter out, boolean isTerminal) {
+        this(out, isTerminal, Screen::current);
+    }
+
+    ProgressDisplay(PrintWriter out, boolean isTerminal, Supplier<Screen> screens) {
+        this.screens = screens;
         this.out = out;
         this.isTerminal = isTerminal;
     }
 
-    boolean isTerminal() {
+    public boolean isTerminal() {
         return isTerminal;
     }
 
@@ -55,6 +61,11 @@ public final class ProgressDisplay implements AutoCloseable {
         }
     }
 
+    /** Shows lines that are laid out for the present size of the terminal. */
+    public synchronized void draw(Function<Screen, List<String>> layout) {
+        render(layout.apply(screens.get()));
+    }
+
     /** If the topic is new, makes the next {@link #showStep} print even an unchanged step. */
     synchronized void repeatStepOnceFor(String topic) {
         if (topics.add(topic)) {
@@ -70,25 +81,33 @@ public final class ProgressDisplay implements AutoCloseable {
     }
 
     private void render(List<String> given) {
-        List<String> lines = given.stream().map(ControlCharacters::escape).toList();
         if (isTerminal) {
-            erase();
-            // Wrapping is disabled because it would break the line count used to erase. The cursor stays on the last
-            // line, so an interleaved log message continues that line and is not erased with it.
-            TerminalWriter.control(out, WRAP_OFF + String.join(System.lineSeparator(), lines) + WRAP_ON);
-            linesOnScreen = lines.size();
+            Screen screen = screens.get();
+            List<String> lines =
+                    given.stream().limit(screen.rows()).map(screen::cut).toList();
+            // One write, so that nothing flickers. The cursor stays on the last line, so an interleaved log message
+            // continues that line.
+            TerminalWriter.control(out, eraser(screen) + String.join(System.lineSeparator(), lines));
+            onScreen = lines;
         } else {
-            lines.forEach(out::println);
+            given.forEach(line -> out.println(ControlCharacters.escape(line)));
         }
         out.flush();
     }
 
     private void erase() {
-        if (linesOnScreen > 0) {
-            TerminalWriter.control(
-                    out, "\r" + (linesOnScreen > 1 ? "\u001b[" + (linesOnScreen - 1) + "A" : "") + ERASE_BELOW);
-            linesOnScreen = 0;
+        if (!onScreen.isEmpty()) {
+            TerminalWriter.control(out, eraser(screens.get()));
+            onScreen = List.of();
         }
+    }
+
+    /** A terminal that has become narrower has wrapped the lines that it shows. */
+    private String eraser(Screen screen) {
+        int rows = onScreen.stream()
+                .mapToInt(line -> 1 + Math.max(0, Screen.width(line) - 1) / screen.columns())
+                .sum();
+        return rows == 0 ? "" : "\r" + (rows > 1 ? "\u001b[" + (rows - 1) + "A" : "") + ERASE_BELOW;
     }
 
     /** Removes the progress from a terminal. */
@@ -100,10 +119,10 @@ public final class ProgressDisplay implements AutoCloseable {
     /** Leaves the last progress on a terminal, with the cursor below it. */
     @Override
     public synchronized void close() {
-        if (linesOnScreen > 0) {
+        if (!onScreen.isEmpty()) {
             out.println();
             out.flush();
-            linesOnScreen = 0;
+            onScreen = List.of();
         }
     }
 }

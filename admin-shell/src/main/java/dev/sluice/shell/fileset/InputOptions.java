@@ -17,7 +17,9 @@ import dev.sluice.bulkload.input.lake.LakeSnapshot;
 import dev.sluice.bulkload.input.remote.StoreFileSystem;
 import dev.sluice.bulkload.store.FileFaults;
 import dev.sluice.bulkload.write.FileSetBuilder;
+import dev.sluice.common.text.Secrets;
 import dev.sluice.common.time.SystemClock;
+import dev.sluice.common.view.CountFormat;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
@@ -242,6 +244,19 @@ public final class InputOptions {
     /** The inputs as they were typed. A {@link Path} loses the double slash of a URI. */
     public List<String> names() {
         return spec.positionalParameters().get(0).originalStringValues();
+    }
+
+    /** Names the first input so that it can be found from any directory, and counts the others. Links have been followed. */
+    public String describe() {
+        Path path = inputs.get(0);
+        String first = names().get(0);
+        if (!lake.usesCatalog() && !StoreFileSystem.isRemote(path)) {
+            first = InputVersion.isStream(path)
+                    ? "a pipe"
+                    : path.toAbsolutePath().normalize().toString();
+        }
+        return Secrets.redact(first)
+                + (names().size() > 1 ? " and " + CountFormat.of(names().size() - 1, "other input") : "");
     }
 
     /** Resolves the inputs that are URIs, without a cluster. */

@@ -17,6 +17,7 @@ import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.client.ClientException;
 import dev.sluice.common.ErrorCode;
+import dev.sluice.common.text.Secrets;
 import dev.sluice.shell.fileset.ClusterPaths;
 import dev.sluice.wire.bulkload.StoreDirectory;
 import java.io.IOException;
@@ -143,6 +144,11 @@ final class FileSetInput implements LoadInput {
         String real = String.valueOf(
                 Path.of(place, FileSetLocation.INFO_NAME).toRealPath().getParent());
         return RunFileSet.at(real).isPresent() ? real : place;
+    }
+
+    @Override
+    public String describe() {
+        return Secrets.redact(place);
     }
 
     @Override

@@ -41,6 +41,9 @@ interface LoadInput extends AutoCloseable {
         return Optional.empty();
     }
 
+    /** The place of the input for the load history, without credentials. */
+    String describe();
+
     /** The snapshot of a lake table, as users see it; empty for other input. */
     default String snapshot() {
         return "";

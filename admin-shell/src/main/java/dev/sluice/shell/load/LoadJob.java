@@ -166,7 +166,9 @@ final class LoadJob implements AutoCloseable {
             throw new LoadFailure(LoadFailure.Kind.FAILED, refusal.get());
         }
         LoadInput.Prepared set = prepare(cluster, input, writer, partitions);
-        check.setContent(set.identity().content()).setExpiresAtMs(set.lifetime().expiresAtMs());
+        check.setContent(set.identity().content())
+                .setExpiresAtMs(set.lifetime().expiresAtMs())
+                .setInput(input.describe());
         if (settings.isDryRun()) {
             return forecast(cluster, set, check);
         }

@@ -66,6 +66,8 @@ record LoadReport(
         terminal.display().clear();
         if (isJson) {
             printJson(result.result(), 0, result.fields(), result.message());
+        } else if (result.result().equals("loaded") && !terminal.summary().isEmpty()) {
+            terminal.summary().forEach(out::println);
         } else {
             result.message().lines().forEach(out::println);
         }

@@ -201,6 +201,10 @@ final class LoadStarter {
             }
             OperationId id = started.id();
             terminal.say("started load " + id.id() + " of app '" + settings.app() + "'");
+            if (terminal.display().isTerminal()) {
+                OperationTracker.findBlockedWrites(settings.mode(), settings.conditions())
+                        .ifPresent(terminal::say);
+            }
             return Optional.of(new Started(new LoadOfRun(id.appId(), id.id(), writer.run(), start)));
         } catch (ClientException e) {
             boolean isUnanswered = RetryingCluster.isUnanswered(e);

@@ -6,11 +6,14 @@ import dev.sluice.client.LoadStatus;
 import dev.sluice.client.OperationId;
 import dev.sluice.client.OperationTracker;
 import dev.sluice.common.ErrorCode;
+import dev.sluice.common.time.LocalTimeZone;
 import dev.sluice.common.time.RateMeter;
 import dev.sluice.common.view.ReasonKind;
 import dev.sluice.common.view.StoreFaultKind;
+import dev.sluice.shell.commands.bulkload.LoadSummary;
 import dev.sluice.shell.display.LoadExplanation;
 import dev.sluice.shell.display.LoadView;
+import dev.sluice.shell.display.WorkView;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.LoadReason;
 import java.util.function.Supplier;
@@ -43,8 +46,9 @@ record LoadWatch(RetryingCluster cluster, LoadSettings settings, RunConsole term
      * partitions have published it, so its rows are visible with {@code replica.read_epoch=committed} too.
      */
     End await(LoadOfRun load, boolean isAttached) throws StoppedException {
+        WorkView block = terminal.display().isTerminal() ? new WorkView() : null;
         Supplier<LoadStatus> query = new OperationTracker(cluster.admin())
-                .followLoad(new OperationId(settings.app(), load.appId(), load.loadId()));
+                .followLoad(new OperationId(settings.app(), load.appId(), load.loadId()), block);
         RateMeter meter = new RateMeter();
         BulkLoadStatus seen = BulkLoadStatus.BLS_INVALID;
         boolean wasTransferring = false;
@@ -61,7 +65,15 @@ record LoadWatch(RetryingCluster cluster, LoadSettings settings, RunConsole term
             }
             if (status.isEnded()) {
                 if (status.status() == BulkLoadStatus.BLS_SUCCEED) {
-                    LoadView.reportWrites(status, terminal::say, terminal::warn);
+                    if (block == null) {
+                        LoadView.reportWrites(status, terminal::say, terminal::warn);
+                    } else {
+                        terminal.display().clear();
+                        terminal.summary().clear();
+                        terminal.summary()
+                                .addAll(LoadSummary.describe(
+                                        cluster.admin(), status, LocalTimeZone.get(), terminal::warn));
+                    }
                     return End.SUCCEEDED;
                 }
                 LoadReason cause = status.reasons().stream()
@@ -92,7 +104,11 @@ record LoadWatch(RetryingCluster cluster, LoadSettings settings, RunConsole term
             }
             LoadView view = new LoadView(status, meter);
             meter.record(terminal.elapsedMs(), view.percent());
-            view.showOn(terminal.display());
+            if (block == null) {
+                view.showOn(terminal.display());
+            } else {
+                block.showOn(terminal.display(), status.app());
+            }
             boolean isTransferring =
                     status.status() == BulkLoadStatus.BLS_DOWNLOADING && view.percent() < NEARLY_DONE_PERCENT;
             if (status.status() != seen || isTransferring != wasTransferring) {
@@ -101,7 +117,8 @@ record LoadWatch(RetryingCluster cluster, LoadSettings settings, RunConsole term
                 seenSinceMs = terminal.elapsedMs();
             }
             long pauseMsMin = isTransferring ? DOWNLOAD_PAUSE_MS_MIN : PAUSE_MS_MIN;
-            if (!cluster.pause(Math.max(pauseMsMin, (terminal.elapsedMs() - seenSinceMs) / PAUSES_PER_STATUS))) {
+            long pauseMs = Math.max(pauseMsMin, (terminal.elapsedMs() - seenSinceMs) / PAUSES_PER_STATUS);
+            if (!cluster.pause(Math.min(pauseMs, block == null ? RetryingCluster.PAUSE_MS : WorkView.REFRESH_MS))) {
                 throw unfinished("load " + load.loadId() + " is still " + status.status() + " after --timeout"
                         + (status.hint().isEmpty() ? "" : " (" + LoadExplanation.of(status) + ")"));
             }

@@ -32,7 +32,7 @@ final class RetryingCluster {
     /** Outlasts a failover or the start of a cluster, but does not hide a wrong address for the whole timeout. */
     private static final long BRIEF_TIMEOUT_MS = 15_000;
 
-    private static final long PAUSE_MS = 200;
+    static final long PAUSE_MS = 200;
 
     private final AdminClient admin;
     private final String app;
@@ -96,12 +96,12 @@ final class RetryingCluster {
         return pause(PAUSE_MS);
     }
 
-    /** Like {@link #pause()}, but may be shorter. */
+    /** Like {@link #pause()}, for the given time. */
     boolean pause(long ms) throws StoppedException {
         if (clock.nowMs() >= deadlineMs) {
             return false;
         }
-        stop.sleep(Math.min(ms, PAUSE_MS));
+        stop.sleep(ms);
         return true;
     }
 

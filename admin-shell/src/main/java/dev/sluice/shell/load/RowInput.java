@@ -92,6 +92,11 @@ final class RowInput implements LoadInput {
     }
 
     @Override
+    public String describe() {
+        return input.describe();
+    }
+
+    @Override
     public String snapshot() {
         return LakeRows.snapshotOf(rows).map(LakeSnapshot::label).orElse("");
     }

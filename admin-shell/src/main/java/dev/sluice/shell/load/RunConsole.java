@@ -7,11 +7,23 @@ import dev.sluice.shell.cli.ConsoleCheck;
 import dev.sluice.shell.display.DisplayFormats;
 import dev.sluice.shell.display.ProgressDisplay;
 import java.io.PrintWriter;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
 
-/** The user's side of a run: one progress display on standard error for all steps, and Ctrl-C. */
-record RunConsole(PrintWriter err, ProgressDisplay display, StopSignal stop, long startMs, Set<String> warnings) {
+/**
+ * The user's side of a run: one progress display on standard error for all steps, and Ctrl-C.
+ *
+ * @param summary what a terminal shows instead of the released result line; empty until a load has succeeded
+ */
+record RunConsole(
+        PrintWriter err,
+        ProgressDisplay display,
+        StopSignal stop,
+        long startMs,
+        Set<String> warnings,
+        List<String> summary) {
     private static final Clock CLOCK = new SystemClock();
 
     RunConsole(PrintWriter err) {
@@ -20,7 +32,8 @@ record RunConsole(PrintWriter err, ProgressDisplay display, StopSignal stop, lon
                 new ProgressDisplay(err, ConsoleCheck.isTerminal()),
                 new StopSignal(),
                 CLOCK.nowMs(),
-                new LinkedHashSet<>());
+                new LinkedHashSet<>(),
+                new ArrayList<>());
     }
 
     long elapsedMs() {

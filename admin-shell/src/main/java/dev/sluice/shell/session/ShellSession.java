@@ -9,6 +9,7 @@ import dev.sluice.common.command.JsonText;
 import dev.sluice.common.text.TerminalWriter;
 import dev.sluice.common.view.TextTable;
 import dev.sluice.shell.cli.ShellFailure;
+import dev.sluice.shell.fileset.StopOnExit;
 import java.io.PrintWriter;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -103,6 +104,11 @@ public final class ShellSession {
         return live;
     }
 
+    /** True if a person reads the command's output, which then need not keep its released form. */
+    public boolean isForPeople(JsonOption asked) {
+        return live && !json(asked);
+    }
+
     public ZoneId zone() {
         return zone;
     }
@@ -114,6 +120,11 @@ public final class ShellSession {
 
     public InterruptSignal interruption() {
         return interruption;
+    }
+
+    /** Lets Ctrl-C end a watch's last line before the process exits, so that the prompt starts a new one. Null without a terminal. */
+    public @Nullable StopOnExit interruptOnExit() {
+        return live ? StopOnExit.briefly(interruption::raise) : null;
     }
 
     public boolean json(JsonOption asked) {

@@ -1,6 +1,8 @@
 package dev.sluice.shell.session;
 
 import dev.sluice.shell.display.ProgressDisplay;
+import dev.sluice.shell.display.WorkView;
+import dev.sluice.shell.fileset.StopOnExit;
 import java.io.PrintWriter;
 import java.io.Writer;
 import java.util.function.BiConsumer;
@@ -10,6 +12,7 @@ import java.util.function.Supplier;
 /** The polling loop of every command that waits for an operation of the cluster. */
 public final class Watch {
     private static final long INTERVAL_MS = 200;
+    private static final int QUICK_QUERIES = 5;
 
     private Watch() {}
 
@@ -27,11 +30,14 @@ public final class Watch {
             BiConsumer<S, ProgressDisplay> view) {
         session.interruption().reset();
         PrintWriter out = session.json(json) ? new PrintWriter(Writer.nullWriter()) : session.out();
-        try (ProgressDisplay display = new ProgressDisplay(out, session.isLive())) {
+        try (StopOnExit ignored = session.interruptOnExit();
+                ProgressDisplay display = new ProgressDisplay(out, session.isLive())) {
+            int queries = 0;
             while (true) {
                 S status = query.get();
                 view.accept(status, display);
-                if (isEnded.test(status) || session.interruption().await(INTERVAL_MS)) {
+                boolean isLong = session.isForPeople(json) && ++queries > QUICK_QUERIES;
+                if (isEnded.test(status) || session.interruption().await(isLong ? WorkView.REFRESH_MS : INTERVAL_MS)) {
                     return status;
                 }
             }

@@ -46,13 +46,8 @@ public class LoadViewTest {
                         3,
                         "")));
 
-        assertThat(view(status).lines(10))
-                .containsExactly(
-                        "orders BLS_DOWNLOADING [##################------------] 62% 1.4 MiB/s ETA 1:02",
-                        "  3 more partitions are waiting",
-                        "     1 BLS_DOWNLOADING   25% 127.0.0.1:34801 downloading 50%, "
-                                + "127.0.0.1:34802 waiting for a download slot",
-                        "     0 BLS_DOWNLOADED   100% 127.0.0.1:34801 100%, 127.0.0.1:34802 100%");
+        assertThat(view(status).summary())
+                .containsExactly("orders BLS_DOWNLOADING [##################------------] 62% 1.4 MiB/s ETA 1:02");
     }
 
     @Test
@@ -107,11 +102,7 @@ public class LoadViewTest {
                         new PartitionBulkLoadState().setIngestStatus(IngestionStatus.IS_RUNNING)),
                 partition(BulkLoadStatus.BLS_SUCCEED));
 
-        assertThat(view(status).lines(10))
-                .containsExactly(
-                        "orders BLS_INGESTING [###############---------------] 50%",
-                        "     0 BLS_INGESTING         127.0.0.1:34801 IS_SUCCEED, 127.0.0.1:34802 IS_RUNNING",
-                        "     1 BLS_SUCCEED      100%");
+        assertThat(view(status).summary()).containsExactly("orders BLS_INGESTING [###############---------------] 50%");
     }
 
     @Test
@@ -125,37 +116,10 @@ public class LoadViewTest {
                 2,
                 List.of(),
                 "0.sst on 127.0.0.1:34801: expected 4096 bytes, found 1024");
-        assertThat(view(failed).lines(10))
+        assertThat(view(failed).summary())
                 .containsExactly(
                         "orders BLS_FAILED ERR_CORRUPTION",
                         "  0.sst on 127.0.0.1:34801: expected 4096 bytes, found 1024");
-    }
-
-    @Test
-    void manyPartitionsAreCutToTheScreen() {
-        LoadStatus.Partition[] partitions = new LoadStatus.Partition[40];
-        for (int i = 0; i < partitions.length; i++) {
-            partitions[i] = partition(BulkLoadStatus.BLS_DOWNLOADING, downloaded(1));
-        }
-
-        List<String> lines =
-                view(status(BulkLoadStatus.BLS_DOWNLOADING, true, partitions)).lines(16);
-
-        assertThat(lines).hasSize(18).last().isEqualTo("  and 24 more partitions");
-    }
-
-    @Test
-    void hintIsShownVerbatimWhenServerSendsNoDetails() {
-        LoadStatus status = new LoadStatus(
-                "orders",
-                ErrorCode.ERR_OK,
-                true,
-                BulkLoadStatus.BLS_DOWNLOADING,
-                2,
-                List.of(),
-                "2.0: n1 waits; and 3 more");
-
-        assertThat(view(status).lines(10)).endsWith("  2.0: n1 waits; and 3 more");
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
 class ProgressDisplayTest {
@@ -34,6 +35,17 @@ class ProgressDisplayTest {
     }
 
     @Test
+    void linesAreCutToTheScreenAndErasedAfterItHasNarrowed() {
+        AtomicReference<Screen> size = new AtomicReference<>(new Screen(10, 24, false));
+        ProgressDisplay display = new ProgressDisplay(new PrintWriter(out), true, size::get);
+        display.draw(screen -> List.of("0123456789abc", "日本語"));
+        size.set(new Screen(4, 24, false));
+        display.clear();
+
+        assertThat(screen()).isEqualTo("0123456...\n日本語\r<4A<J");
+    }
+
+    @Test
     void clearedProgressLeavesNothing() {
         try (ProgressDisplay display = new ProgressDisplay(new PrintWriter(out), true)) {
             display.show("1%", 200);
@@ -54,8 +66,8 @@ class ProgressDisplayTest {
         assertThat(new ProgressDisplay(new PrintWriter(out), true).isDue(200)).isTrue();
     }
 
-    /** Returns the output without the line-wrap escape sequences, and with {@code <} for the start of each other sequence. */
+    /** Returns the output with {@code <} for the start of each escape sequence. */
     private String screen() {
-        return out.toString().replace("\u001b[", "<").replaceAll("<\\?7[lh]", "");
+        return out.toString().replace("\u001b[", "<");
     }
 }

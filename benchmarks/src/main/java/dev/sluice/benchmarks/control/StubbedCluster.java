@@ -109,6 +109,7 @@ final class StubbedCluster implements StateListener {
                 new MetaWiring.World(
                         META,
                         () -> List.of(META),
+                        Map::of,
                         busy,
                         leader,
                         new BlockStores(List.of())

@@ -70,6 +70,8 @@ import dev.sluice.wire.admin.QueryReplicaInfoRequest;
 import dev.sluice.wire.admin.QueryReplicaInfoResponse;
 import dev.sluice.wire.admin.QueryRestoreRequest;
 import dev.sluice.wire.admin.QueryRestoreResponse;
+import dev.sluice.wire.admin.QueryStatusRequest;
+import dev.sluice.wire.admin.QueryStatusResponse;
 import dev.sluice.wire.admin.RecallAppRequest;
 import dev.sluice.wire.admin.RecallAppResponse;
 import dev.sluice.wire.admin.RemoveBackupScheduleRequest;
@@ -163,6 +165,9 @@ public final class AdminRpcs {
     /** Queries racks, drains and misplaced partitions. Sluice extension. */
     public static final Rpc<QueryPlacementRequest, QueryPlacementResponse> QUERY_PLACEMENT =
             new Rpc<>("RPC_CM_QUERY_PLACEMENT", QueryPlacementRequest::new, QueryPlacementResponse::new);
+    /** Queries what {@code sluice status} and the web page show. Sluice extension. */
+    public static final Rpc<QueryStatusRequest, QueryStatusResponse> QUERY_STATUS =
+            new Rpc<>("RPC_CM_QUERY_STATUS", QueryStatusRequest::new, QueryStatusResponse::new);
     /** Checks whether replica servers can be stopped. Sluice extension. */
     public static final Rpc<CheckStopRequest, CheckStopResponse> CHECK_STOP =
             new Rpc<>("RPC_CM_CHECK_STOP", CheckStopRequest::new, CheckStopResponse::new);

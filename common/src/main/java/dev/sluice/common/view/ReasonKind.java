@@ -4,6 +4,8 @@ import dev.sluice.common.rpc.StoreHints;
 import dev.sluice.wire.bulkload.LoadReason;
 import java.util.Arrays;
 import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Collectors;
 
 /** The kinds of a {@link LoadReason} that this release knows. Their names are on the wire and in JSON, and never change. */
 public enum ReasonKind {
@@ -42,6 +44,9 @@ public enum ReasonKind {
         OBSTACLE
     }
 
+    private static final Map<String, ReasonKind> BY_WIRE_NAME =
+            Arrays.stream(values()).collect(Collectors.toMap(kind -> kind.wireName, kind -> kind));
+
     public final Effect effect;
     private final String wireName = name().toLowerCase(Locale.ROOT);
 
@@ -50,10 +55,7 @@ public enum ReasonKind {
     }
 
     public static ReasonKind of(LoadReason reason) {
-        return Arrays.stream(values())
-                .filter(kind -> kind.wireName.equals(reason.getKind()))
-                .findFirst()
-                .orElse(UNKNOWN);
+        return BY_WIRE_NAME.getOrDefault(reason.getKind(), UNKNOWN);
     }
 
     public LoadReason reason(String text) {

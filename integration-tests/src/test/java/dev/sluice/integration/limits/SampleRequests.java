@@ -61,6 +61,7 @@ import dev.sluice.wire.admin.QueryPlacementRequest;
 import dev.sluice.wire.admin.QueryReplicaDecreeRequest;
 import dev.sluice.wire.admin.QueryReplicaInfoRequest;
 import dev.sluice.wire.admin.QueryRestoreRequest;
+import dev.sluice.wire.admin.QueryStatusRequest;
 import dev.sluice.wire.admin.RecallAppRequest;
 import dev.sluice.wire.admin.RemoveBackupScheduleRequest;
 import dev.sluice.wire.admin.RenameAppRequest;
@@ -240,6 +241,7 @@ final class SampleRequests {
         meta(AdminRpcs.LIST_NODES, new ListNodesRequest());
         meta(AdminRpcs.DRAIN_NODE, new DrainNodeRequest("127.0.0.1:1", true));
         meta(AdminRpcs.QUERY_PLACEMENT, new QueryPlacementRequest());
+        meta(AdminRpcs.QUERY_STATUS, new QueryStatusRequest().setAppName(app));
         meta(AdminRpcs.CHECK_STOP, new CheckStopRequest(List.of("127.0.0.1:1"), List.of("r1")));
         meta(AdminRpcs.CLUSTER_INFO, new ClusterInfoRequest());
         meta(AdminRpcs.CONTROL_META, new MetaControlRequest());

@@ -19,6 +19,7 @@ import dev.sluice.meta.state.NodeRecord.NodeRegistered;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -108,6 +109,7 @@ final class SimulatedMeta {
                     new MetaWiring.World(
                             address,
                             cluster::metaAddresses,
+                            Map::of,
                             loop,
                             owner,
                             cluster.checkpointStores().ofMetaServer(mount),

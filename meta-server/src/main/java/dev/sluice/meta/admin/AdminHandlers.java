@@ -15,6 +15,7 @@ import dev.sluice.meta.leader.MetaLeader;
 import dev.sluice.meta.load.PartitionSizes;
 import dev.sluice.meta.recovery.ClusterRecovery;
 import dev.sluice.meta.state.MetaState;
+import dev.sluice.wire.admin.ClusterInfoResponse;
 import dev.sluice.wire.admin.QueryConfigResponse;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +26,7 @@ public final class AdminHandlers {
     private final LiveNodes nodes;
     private final Config config;
     private final MetaIdentity identity;
+    private final NodeQueries queries;
     private final PartitionAdmin care;
     private final PartitionSizes primaries;
     private final @Nullable ClusterRecovery recovery;
@@ -50,6 +52,7 @@ public final class AdminHandlers {
         this.nodes = nodes;
         this.config = config;
         this.identity = identity;
+        this.queries = new NodeQueries(nodes, identity, care);
         this.care = care;
         this.primaries = primaries;
         this.recovery = recovery;
@@ -118,8 +121,11 @@ public final class AdminHandlers {
                                 && (client.has(Right.READ, app.envs()) || client.has(Right.WRITE, app.envs())));
     }
 
+    ClusterInfoResponse clusterInfo(MetaState state) {
+        return queries.clusterInfo(state);
+    }
+
     private void registerCluster(LeaderGate gate) {
-        NodeQueries queries = new NodeQueries(nodes, identity, care);
         GatewayReports gateways = new GatewayReports();
         gate.read(AdminRpcs.LIST_NODES, queries::list, NodeQueries::refuseList)
                 .readFor(

@@ -91,7 +91,7 @@ public final class PlacementHandlers {
                         : drainReply(ErrorCode.ERR_NOT_ENOUGH_MEMBER, refusal.get()));
     }
 
-    private QueryPlacementResponse query(MetaState state) {
+    QueryPlacementResponse query(MetaState state) {
         ClusterView view = partitions.view(state);
         Map<HostPort, Drains.Progress> drains = Drains.progress(state, view, partitions.moves(), guard);
         if (partitions.awaitsNodes() && drains.values().stream().anyMatch(Drains.Progress::holdsLastCopy)) {

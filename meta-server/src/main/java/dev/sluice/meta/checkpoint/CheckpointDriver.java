@@ -114,7 +114,7 @@ public final class CheckpointDriver implements StateListener, ReportListener, Au
     }
 
     /** The progress or the outcome of a run. */
-    BackupItem describe(MetaState state, CheckpointRun run) {
+    public BackupItem describe(MetaState state, CheckpointRun run) {
         BackupItem item = CheckpointView.of(state, run);
         return find(run.appId())
                 .filter(active -> active.run().equals(run))

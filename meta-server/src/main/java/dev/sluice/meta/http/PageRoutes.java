@@ -3,6 +3,9 @@ package dev.sluice.meta.http;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.command.ServerInfo;
 import dev.sluice.common.http.BadRequestException;
@@ -13,22 +16,26 @@ import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.common.rpc.LocalCalls;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.rpc.server.RpcAuthorizer;
+import dev.sluice.common.status.ClusterStatus;
+import dev.sluice.common.status.PastLoad;
+import dev.sluice.common.status.Slots;
 import dev.sluice.common.time.Clock;
-import dev.sluice.meta.state.MetaState;
+import dev.sluice.wire.admin.Command;
+import dev.sluice.wire.admin.QueryStatusRequest;
+import dev.sluice.wire.admin.QueryStatusResponse;
 import dev.sluice.wire.bulkload.QueryBulkLoadRequest;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -52,26 +59,25 @@ public final class PageRoutes {
     /** How long the page data is cached. */
     private static final long KEPT_MS = 500;
 
+    private static final long ANSWER_MS_MAX = 5_000;
+
     private final LocalCalls calls;
     private final WebPageActions actions;
-    private final PageState state;
     private final WebPageCsrfGuard guard;
     private final Supplier<Optional<HostPort>> leader;
     private final Clock clock;
-    private CompletableFuture<Optional<PageState.Snapshot>> last = CompletableFuture.completedFuture(Optional.empty());
+    private CompletableFuture<QueryStatusResponse> last = CompletableFuture.completedFuture(new QueryStatusResponse());
     private long lastMs;
     private boolean isOld = true;
 
     private PageRoutes(
             LocalCalls calls,
             WebPageActions actions,
-            PageState state,
             WebPageCsrfGuard guard,
             Supplier<Optional<HostPort>> leader,
             Clock clock) {
         this.calls = calls;
         this.actions = actions;
-        this.state = state;
         this.guard = guard;
         this.leader = leader;
         this.clock = clock;
@@ -81,9 +87,7 @@ public final class PageRoutes {
      * Registers the routes.
      *
      * @param authorizer null if access control is off
-     * @param metaServers whether each member of the meta group is alive
      * @param leader the leader's address, if known
-     * @param wallMs the time from which data ages are measured
      * @param mayAct whether the page's actions are enabled
      * @param names the lower-case host names under which actions are allowed
      */
@@ -91,20 +95,12 @@ public final class PageRoutes {
             HttpRoutes routes,
             LocalCalls calls,
             @Nullable RpcAuthorizer authorizer,
-            Supplier<MetaState> state,
-            Supplier<Map<HostPort, Boolean>> metaServers,
             Supplier<Optional<HostPort>> leader,
             Clock clock,
-            LongSupplier wallMs,
             BooleanSupplier mayAct,
             Supplier<Set<String>> names) {
         PageRoutes page = new PageRoutes(
-                calls,
-                new WebPageActions(calls, authorizer),
-                new PageState(calls, state, metaServers, wallMs),
-                new WebPageCsrfGuard(mayAct, names),
-                leader,
-                clock);
+                calls, new WebPageActions(calls, authorizer), new WebPageCsrfGuard(mayAct, names), leader, clock);
         RouteResponse html = file("page.html", "text/html; charset=utf-8");
         RouteResponse css = file("page.css", "text/css; charset=utf-8");
         RouteResponse script = file("page.js", "text/javascript; charset=utf-8");
@@ -116,7 +112,7 @@ public final class PageRoutes {
                 .getAsync(PAGE + "/loads", "?name=APP: the load history that the web page displays", page::loads)
                 .postForApp(
                         PAGE + "/act",
-                        "{kind: load or checkpoint, action: pause, resume or cancel, app}: for use by the web page only",
+                        "{kind: load or checkpoint, action: pause, resume or cancel, app} or {kind: limit, action: set, value}: for use by the web page only",
                         page::act);
     }
 
@@ -129,48 +125,65 @@ public final class PageRoutes {
     }
 
     private CompletionStage<RouteResponse> show(HttpQuery query) {
-        return read().thenApply(now -> show(query, now));
+        // The reply arrives on the leader's event loop.
+        return read().thenApplyAsync(now -> show(query, now));
     }
 
-    private RouteResponse show(HttpQuery query, Optional<PageState.Snapshot> now) {
-        Map<String, Object> shown = new LinkedHashMap<>();
-        if (now.isEmpty()) {
-            leader.get()
-                    .ifPresentOrElse(
-                            address -> shown.put("follows", address.toString()),
-                            () -> shown.putAll(PageState.NO_QUORUM));
-        } else {
+    private RouteResponse show(HttpQuery query, QueryStatusResponse reply) {
+        ObjectNode shown = JSON.createObjectNode();
+        ErrorCode error = Wire.error(reply.getErr());
+        if (error.isOk()) {
             String refusal = guard.refusalOf(query);
-            shown.put("version", ServerInfo.VERSION);
-            shown.put("refusal", refusal);
-            shown.put("token", refusal.isEmpty() ? guard.token() : "");
-            shown.putAll(now.get().fields());
-            shown.put(
-                    "work",
-                    now.get().work().stream()
-                            .map(work -> refusal.isEmpty()
-                                    ? actions.permittedTo(query.client(), work)
-                                    : WebPageActions.without(work))
-                            .toList());
+            shown.put("version", ServerInfo.VERSION)
+                    .put("refusal", refusal)
+                    .put("token", refusal.isEmpty() ? guard.token() : "")
+                    .put(
+                            "maySetLimit",
+                            refusal.isEmpty() && actions.allows(query.client(), WebPageActions.setLimit("")));
+            shown.setAll((ObjectNode) parse(reply.getJson()));
+            shown.path("work").forEach(work -> flatten((ObjectNode) work, query, refusal.isEmpty()));
+        } else if (error == ErrorCode.ERR_FORWARD_TO_OTHERS && leader.get().isPresent()) {
+            shown.put("follows", leader.get().map(HostPort::toString).orElse(""));
+        } else {
+            // An elected server that has no majority refuses all queries too.
+            shown.put("follows", "")
+                    .putArray("problems")
+                    .add("No meta quorum: this server knows no leader that a majority follows. "
+                            + ClusterStatus.NO_QUORUM);
         }
         RouteResponse answer = RouteResponse.json(shown);
         return new RouteResponse(
                 answer.status(), "application/json", answer.body(), Map.of("Cache-Control", "no-store"));
     }
 
+    /** Gives a load or an app checkpoint the released layout of this route, and only the actions that the client may take. */
+    private void flatten(ObjectNode work, HttpQuery query, boolean mayAct) {
+        work.setAll((ObjectNode) work.remove("progress"));
+        work.setAll((ObjectNode) work.remove("details"));
+        ((ArrayNode) work.path("actions"))
+                .removeIf(action -> !mayAct
+                        || !actions.allows(
+                                query.client(),
+                                WebPageActions.callFor(
+                                        action.asText() + " "
+                                                + work.path("kind").asText(),
+                                        work.path("app").asText())));
+    }
+
     private CompletionStage<RouteResponse> loads(HttpQuery query) {
         return calls.call(AdminRpcs.QUERY_LOAD_HISTORY, new QueryBulkLoadRequest(query.require("name")))
                 .thenApply(reply -> Wire.error(reply.getErr()).isOk()
                         ? RouteResponse.json(reply.getLoads().stream()
-                                .map(WebPageHistory::of)
+                                .map(load -> ClusterStatus.toJson(PastLoad.of(load)))
                                 .toList())
                         : WebPageActions.result(reply.getErr(), reply.getHintMsg()));
     }
 
     /** Concurrent requests share one asynchronous read, so that a slow leader blocks no other HTTP request. */
-    private synchronized CompletableFuture<Optional<PageState.Snapshot>> read() {
+    private synchronized CompletableFuture<QueryStatusResponse> read() {
         if (last.isDone() && (isOld || clock.nowMs() - lastMs >= KEPT_MS)) {
-            last = CompletableFuture.supplyAsync(state::read);
+            last = calls.call(AdminRpcs.QUERY_STATUS, new QueryStatusRequest())
+                    .orTimeout(ANSWER_MS_MAX, TimeUnit.MILLISECONDS);
             lastMs = clock.nowMs();
             isOld = false;
         }
@@ -182,29 +195,32 @@ public final class PageRoutes {
     }
 
     private CompletionStage<RouteResponse> act(HttpQuery query) {
-        JsonNode wanted = body(query);
+        JsonNode wanted = parse(query.body());
         String app = wanted.path("app").asText();
         String what = wanted.path("action").asText() + " " + wanted.path("kind").asText();
-        WebPageActions.Call<?, ?> call = WebPageActions.callFor(what, app);
+        WebPageActions.Call<?, ?> call = what.equals("set limit")
+                ? WebPageActions.setLimit(wanted.path("value").asText())
+                : WebPageActions.callFor(what, app);
+        String described = call.request() instanceof Command ? "set " + Slots.OPTION : what + " of app '" + app + "'";
         if (!actions.admits(query.client(), call)) {
             return CompletableFuture.completedFuture(
-                    RouteResponse.failure(403, "ERR_ACL_DENY: no permission to " + what + " of app '" + app + "'"));
+                    RouteResponse.failure(403, "ERR_ACL_DENY: no permission to " + described));
         }
         String refusal = guard.refusalOfAction(query);
         if (!refusal.isEmpty()) {
             LOG.warn("Refused a web page action: {}", refusal);
             return CompletableFuture.completedFuture(RouteResponse.failure(403, refusal));
         }
-        LOG.info("Web page request: {} of app '{}'", what, app);
+        LOG.info("Web page request: {}", described);
         return actions.perform(call).thenApply(answer -> {
             forget();
             return answer;
         });
     }
 
-    private static JsonNode body(HttpQuery query) {
+    private static JsonNode parse(String body) {
         try {
-            return JSON.readTree(query.body());
+            return JSON.readTree(body);
         } catch (JsonProcessingException e) {
             throw new BadRequestException("the request body is not valid JSON", e);
         }

@@ -9,14 +9,15 @@ import dev.sluice.common.rpc.RequestHeader;
 import dev.sluice.common.rpc.Rpc;
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.rpc.server.RpcAuthorizer;
+import dev.sluice.common.status.Slots;
+import dev.sluice.common.text.RemoteReply;
 import dev.sluice.wire.WireErrorCode;
 import dev.sluice.wire.admin.CancelBackupAppRequest;
+import dev.sluice.wire.admin.Command;
 import dev.sluice.wire.admin.PauseBackupAppRequest;
 import dev.sluice.wire.bulkload.BulkLoadControlType;
 import dev.sluice.wire.bulkload.ControlBulkLoadRequest;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.apache.thrift.TBase;
@@ -24,7 +25,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The buttons of the web page. Each is an admin RPC, and is offered to the users who may make that RPC. */
 final class WebPageActions {
-    private static final String ACTIONS = "actions";
     private static final RequestHeader HEADER = RequestHeader.toServer(0);
 
     private final LocalCalls calls;
@@ -68,31 +68,19 @@ final class WebPageActions {
                 reply -> result(reply.getErr(), reply.getHintMsg()));
     }
 
-    /** Returns a load or checkpoint with only the actions that the client may take. */
-    Map<String, Object> permittedTo(HttpQuery.Client client, Map<String, Object> work) {
-        RpcAuthorizer rules = authorizer;
-        if (rules == null || !(work.get(ACTIONS) instanceof List<?> possible)) {
-            return work;
-        }
-        return with(
-                work,
-                possible.stream()
-                        .filter(action -> {
-                            Call<?, ?> call = callFor(action + " " + work.get("kind"), String.valueOf(work.get("app")));
-                            return rules.allows(client.name(), call.rpc(), HEADER, call.request());
-                        })
-                        .toList());
+    /** Returns the RPC that sets the download limit of all servers, as {@code set_cluster_option} does. */
+    static Call<?, ?> setLimit(String value) {
+        return new Call<>(
+                AdminRpcs.REMOTE_COMMAND,
+                new Command("meta.set-option", List.of(Slots.OPTION, value)),
+                reply -> RemoteReply.of(reply.text())
+                        .findFailure()
+                        .map(failure -> RouteResponse.failure(409, failure.replaceFirst("^ERR: ", "")))
+                        .orElseGet(() -> RouteResponse.text("")));
     }
 
-    /** Returns a load or checkpoint without actions. */
-    static Map<String, Object> without(Map<String, Object> work) {
-        return with(work, List.of());
-    }
-
-    private static Map<String, Object> with(Map<String, Object> work, List<?> actions) {
-        Map<String, Object> fields = new LinkedHashMap<>(work);
-        fields.put(ACTIONS, actions);
-        return fields;
+    boolean allows(HttpQuery.Client client, Call<?, ?> call) {
+        return authorizer == null || authorizer.allows(client.name(), call.rpc(), HEADER, call.request());
     }
 
     /** True if the client may make the call. A denial is counted and logged. */

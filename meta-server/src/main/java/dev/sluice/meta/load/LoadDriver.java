@@ -15,6 +15,7 @@ import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.meta.leader.MetaLeader;
 import dev.sluice.meta.leader.StateListener;
+import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.AppRecord.MaxReplicaCountSet;
 import dev.sluice.meta.state.MetaRecord;
 import dev.sluice.meta.state.MetaState;
@@ -282,6 +283,11 @@ public final class LoadDriver implements StateListener, AutoCloseable {
 
     LoadFaults faults() {
         return faults;
+    }
+
+    /** True if a primary has reported client writes on top of the app's loaded rows. */
+    public boolean servesClientWrites(App app) {
+        return writeReports.of(app).stream().anyMatch(report -> report.isServesWrites() || report.isHasGuardedWrites());
     }
 
     WriteReports writeReports() {

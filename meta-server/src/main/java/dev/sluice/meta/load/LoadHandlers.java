@@ -50,6 +50,7 @@ import dev.sluice.wire.bulkload.QueryBulkLoadRequest;
 import dev.sluice.wire.bulkload.QueryBulkLoadResponse;
 import dev.sluice.wire.bulkload.StartBulkLoadRequest;
 import dev.sluice.wire.bulkload.StartBulkLoadResponse;
+import dev.sluice.wire.internal.LoadGoal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -366,7 +367,8 @@ public final class LoadHandlers {
         };
     }
 
-    private QueryBulkLoadResponse query(MetaState state, Caller caller, QueryBulkLoadRequest request) {
+    /** Must be called on the leader's event loop. */
+    public QueryBulkLoadResponse query(MetaState state, Caller caller, QueryBulkLoadRequest request) {
         String name = request.getAppName();
         App app = (request.isSetAppId()
                         ? state.findApp(request.getAppId()).filter(App::isAvailable)
@@ -393,12 +395,19 @@ public final class LoadHandlers {
         IntFunction<Optional<String>> names = id -> state.findApp(id)
                 .filter(other -> caller.permissions().has(Right.INSPECT, other.envs()))
                 .map(App::name);
-        return state.loads()
-                .find(app.id())
-                .map(load -> withWriteOutcome(
-                                state, app, load, withHold(state, load, query.of(load, driver.reportsOf(load), names)))
-                        .setLoadId(load.loadId()))
-                .orElseGet(() -> query.withoutLoad(app.partitionCount()))
+        AppLoad load = state.loads().find(app.id()).orElse(null);
+        if (load == null) {
+            return query.withoutLoad(app.partitionCount()).setAppId(app.id());
+        }
+        QueryBulkLoadResponse reply = withHold(state, load, query.of(load, driver.reportsOf(load), names));
+        if (load.phase().goal() != LoadGoal.CLEAN_UP) {
+            reply.getDetails()
+                    .setSlots(request.isWantsSlots() ? driver.nodes().slots() : null)
+                    .setBlocksWrites(
+                            HoldRules.describeBlockedWrites(load).isPresent() && !RestoreEnvs.isInProgress(app.envs()));
+        }
+        return withWriteOutcome(state, app, load, reply)
+                .setLoadId(load.loadId())
                 .setAppId(app.id());
     }
 

@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Answers queries from the {@link LoadHistory} of an app. */
-final class LoadHistoryQuery {
+public final class LoadHistoryQuery {
     private LoadHistoryQuery() {}
 
     static QueryLoadHistoryResponse reply(ErrorCode code) {
@@ -39,25 +39,27 @@ final class LoadHistoryQuery {
                     .setHintMsg("the load history needs format version " + FormatFeature.LOAD_HISTORY.since()
                             + ", but the cluster writes " + state.format() + ": finish the upgrade (see cluster_info)");
         }
-        return reply(ErrorCode.ERR_OK).setLoads(items(state, app.get().id(), nowMs));
+        return reply(ErrorCode.ERR_OK).setLoads(items(state, app.get().id(), LoadHistory.LOADS_MAX, nowMs));
     }
 
     /** The app's loads, newest first. */
-    private static List<LoadHistoryItem> items(MetaState state, int appId, long nowMs) {
+    public static List<LoadHistoryItem> items(MetaState state, int appId, int countMax, long nowMs) {
         LoadHistory history = state.loadHistoryOf(appId);
         Optional<AppLoad> running =
                 state.loads().find(appId).filter(load -> load.phase().isLoading());
         return history.loads().stream()
+                .limit(countMax)
                 .map(load -> item(load, running.filter(each -> each.loadId() == load.loadId()), nowMs))
                 .toList();
     }
 
-    private static LoadHistoryItem item(RecordedLoad load, Optional<AppLoad> running, long nowMs) {
+    static LoadHistoryItem item(RecordedLoad load, Optional<AppLoad> running, long nowMs) {
         LoadOrigin origin = load.origin();
         LoadHistoryItem item = new LoadHistoryItem()
                 .setLoadId(load.loadId())
                 .setWho(origin.who())
                 .setSnapshot(origin.snapshot())
+                .setInput(origin.input())
                 .setStartedAtMs(origin.startedAtMs())
                 .setDurationMs(Math.max(0, (running.isPresent() ? nowMs : load.endedAtMs()) - origin.startedAtMs()))
                 .setMode(load.mode())
@@ -78,6 +80,9 @@ final class LoadHistoryQuery {
             item.setBytes(size.bytes());
             if (size.rows() != null) {
                 item.setRows(size.rows());
+            }
+            if (size.table() != null) {
+                item.setRecords(size.table().entities().counted());
             }
         }
         running.ifPresent(each -> item.setStatus(each.phase().status()));

@@ -21,6 +21,7 @@ import dev.sluice.common.FormatFeature;
 import dev.sluice.common.data.RestoreEnvs;
 import dev.sluice.common.security.Permissions;
 import dev.sluice.common.security.Right;
+import dev.sluice.common.text.Secrets;
 import dev.sluice.meta.access.SetOwners;
 import dev.sluice.meta.access.StoreRoots;
 import dev.sluice.meta.access.StoredSet;
@@ -198,7 +199,8 @@ final class LoadStartCheck {
 
     /** What the history records about the load if it starts now. */
     LoadOrigin origin(MetaState state, String who, Found found, long nowMs) {
-        LoadOrigin given = givenOrigin(who, found, nowMs);
+        String input = exportCheck().getInput();
+        LoadOrigin given = givenOrigin(who, found, nowMs).withInput(input == null ? null : Secrets.redact(input));
         return found.checkpointEpoch() == 0
                 ? given
                 : given.ofCheckpoint(Restores.checkpointMs(state, found.checkpointEpoch()))

@@ -4,6 +4,8 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.wire.internal.AppSize;
 import java.util.Collection;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -16,6 +18,11 @@ public interface ReplicaServerAccess extends PartitionSizes {
 
     /** False once the node is dead, so that the load no longer waits for it. */
     boolean isLive(HostPort node);
+
+    /** The use of each live node's download slots, by address. Nodes of earlier releases are missing. */
+    default Map<String, List<Integer>> slots() {
+        return Map.of();
+    }
 
     /** The free disk space that the node last reported; empty before its first report. */
     OptionalLong freeBytes(HostPort node);

@@ -1,7 +1,12 @@
 package dev.sluice.meta.load;
 
 import dev.sluice.bulkload.load.Export;
+import dev.sluice.bulkload.load.app.AppLoad;
+import dev.sluice.bulkload.load.app.GenerationSizes;
+import dev.sluice.bulkload.load.app.SetSize;
 import dev.sluice.common.data.StoredValue;
+import dev.sluice.common.status.AppSummary;
+import dev.sluice.common.status.PastLoad;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.DataTimes;
 import dev.sluice.meta.state.LoadHistory;
@@ -10,9 +15,11 @@ import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.PartlyLoaded;
 import dev.sluice.meta.state.RecordedLoad;
 import dev.sluice.meta.state.RestoredWrites;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -36,6 +43,37 @@ public record ServedData(App app, LoadHistory history, boolean isPartlyLoaded, b
 
     public long generation() {
         return history.dataTimes().generation();
+    }
+
+    /** Describes the loaded rows for a status. Only the size of a set is known, so the rows of several loads cannot be added up. */
+    public AppSummary.Served summarize(MetaState state, boolean hasClientWrites, boolean withColumns) {
+        List<RecordedLoad> loads = history.servedLoads();
+        RecordedLoad base = loads.isEmpty() ? null : loads.get(loads.size() - 1);
+        GenerationSizes sizes = state.loads().sizesOf(app.id());
+        // Only the baseline knows when rows expire, but a merge raises it. It also outlasts the history.
+        SetSize size = base == null || loads.size() == 1 ? sizes.baseline().orElse(null) : null;
+        size = size == null && base != null ? base.size() : size;
+        long now = Integer.toUnsignedLong(StoredValue.expiryNow(nowMs));
+        Set<String> columns = new LinkedHashSet<>();
+        if (withColumns) {
+            columns.addAll(sizes.loadedFields());
+            state.loads()
+                    .find(app.id())
+                    .filter(last ->
+                            !loads.isEmpty() && last.loadId() == loads.get(0).loadId())
+                    .flatMap(AppLoad::setSize)
+                    .map(SetSize::table)
+                    .ifPresent(table -> columns.addAll(table.fields()));
+        }
+        return new AppSummary.Served(
+                base == null ? null : PastLoad.of(LoadHistoryQuery.item(base, Optional.empty(), nowMs)),
+                size == null || size.table() == null
+                        ? null
+                        : size.table().entities().at(now),
+                size == null ? null : size.liveAt(now).rows(),
+                Math.max(0, loads.size() - 1),
+                hasClientWrites,
+                List.copyOf(columns));
     }
 
     /** The export or app checkpoint that filled the generation. */

@@ -45,7 +45,9 @@ import dev.sluice.wire.internal.ReplicaOnDisk;
 import dev.sluice.wire.internal.ReplicaReport;
 import dev.sluice.wire.internal.ReplicaRole;
 import dev.sluice.wire.internal.SetAsideCopy;
+import io.micrometer.core.instrument.Timer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -256,6 +258,31 @@ public final class NodeRegistry implements StateListener {
         return session == null
                 ? new DiskSpace(0, 0)
                 : new DiskSpace(session.diskAvailableBytes, session.diskCapacityBytes);
+    }
+
+    /** The node's last heartbeat to this leader. Must be called on the event loop. */
+    public Optional<Beat> lastBeat(HostPort node) {
+        return Optional.ofNullable(sessions.get(node)).map(session -> session.lastBeat);
+    }
+
+    /** The use of each live node's download slots, by address. Must be called on the event loop. */
+    public Map<String, List<Integer>> slots() {
+        Map<String, List<Integer>> slots = new HashMap<>();
+        for (NodeSession session : sessions.values()) {
+            Beat beat = session.lastBeat;
+            if (beat != null
+                    && beat.isSetSlots()
+                    && livenessByNode.statuses().get(session.address) == NodeLiveness.LIVE) {
+                slots.put(session.address.toString(), beat.getSlots());
+            }
+        }
+        return slots;
+    }
+
+    /** How long this leader has not heard from the node. Must be called on the event loop. */
+    public long silentMs(HostPort node) {
+        NodeSession session = sessions.get(node);
+        return session == null ? 0 : Math.max(0, loop.nowMs() - session.lastHeardMs);
     }
 
     /** The data directories that the node last reported. */
@@ -536,6 +563,7 @@ public final class NodeRegistry implements StateListener {
             return;
         }
         session.lastHeardMs = loop.nowMs();
+        session.lastBeat = beat;
         health.onHeartbeat(session.address, beat, loop.nowMs());
         appSizes.onHeartbeat(session.address, beat);
         List<HostPort> peers = probes.onHeartbeat(session.address, beat, loop.nowMs());

@@ -12,6 +12,7 @@ import dev.sluice.meta.state.Eligibility;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.NodeRun;
 import dev.sluice.wire.internal.AddressUse;
+import dev.sluice.wire.internal.Beat;
 import dev.sluice.wire.internal.Directives;
 import dev.sluice.wire.internal.DiskReport;
 import dev.sluice.wire.internal.LearnerState;
@@ -75,6 +76,10 @@ final class NodeSession {
     long diskCapacityBytes;
     long diskAvailableBytes;
     List<DiskReport> disks = List.of();
+
+    /** Of this term. */
+    @Nullable
+    Beat lastBeat;
 
     private final Map<Gpid, PartitionDirective> sent = new HashMap<>();
     private final Set<Gpid> dirty = new LinkedHashSet<>();

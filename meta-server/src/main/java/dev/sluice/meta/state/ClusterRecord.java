@@ -57,6 +57,11 @@ public sealed interface ClusterRecord extends MetaRecord {
             implements ClusterRecord {
         @Override
         public int since() {
+            if (history.loads().stream()
+                    .anyMatch(load -> load.origin().input() != null
+                            || (load.size() != null && load.size().table() != null))) {
+                return FormatFeature.LOAD_INPUTS.since();
+            }
             if (history.loads().stream().anyMatch(load -> load.origin().checkpointEndMs() != 0)) {
                 return FormatFeature.CHECKPOINT_ENDS.since();
             }

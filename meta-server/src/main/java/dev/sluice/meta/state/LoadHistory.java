@@ -223,11 +223,11 @@ public record LoadHistory(
     }
 
     /** Records the load's result when it is first decided. */
-    LoadHistory moved(AppLoad load) {
+    LoadHistory moved(AppLoad load, int format) {
         if (!endsWith(load.loadId()) || loads.get(0).result() != null) {
             return this;
         }
-        RecordedLoad decided = loads.get(0).decided(load);
+        RecordedLoad decided = loads.get(0).decided(load, format);
         return withNewest(decided, decided.hasSucceeded() ? dataTimes.after(decided) : dataTimes);
     }
 

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param restored the {@link Checkpoint#served} of the app checkpoint that the load reads
  * @param hasGuardedWrites that app checkpoint has writes that a {@code replace} must not discard unasked
  * @param checkpointEndMs all writes in that app checkpoint precede this time; 0 if unknown, and before format version 13
+ * @param input what the user gave to {@code sluice load}, without credentials; null for other loads, and before format version 15
  */
 public record LoadOrigin(
         String who,
@@ -28,13 +29,16 @@ public record LoadOrigin(
         @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean isOfCheckpoint,
         @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable LoadedExport restored,
         @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean hasGuardedWrites,
-        @JsonInclude(JsonInclude.Include.NON_DEFAULT) long checkpointEndMs) {
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) long checkpointEndMs,
+        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String input) {
     private static final int SNAPSHOT_CHARACTERS_MAX = 64;
+    private static final int INPUT_CHARACTERS_MAX = 512;
     private static final int WHO_CHARACTERS_MAX = 256;
 
     public LoadOrigin {
         who = RecordedLoad.truncate(who, WHO_CHARACTERS_MAX);
         snapshot = snapshot == null ? null : RecordedLoad.truncate(snapshot, SNAPSHOT_CHARACTERS_MAX);
+        input = input == null ? null : RecordedLoad.truncate(input, INPUT_CHARACTERS_MAX);
     }
 
     public LoadOrigin(
@@ -44,7 +48,7 @@ public record LoadOrigin(
             boolean isRestore,
             @Nullable Export export,
             @Nullable String snapshot) {
-        this(who, startedAtMs, dataAtMs, isRestore, export, snapshot, false, null, false, 0);
+        this(who, startedAtMs, dataAtMs, isRestore, export, snapshot, false, null, false, 0, null);
     }
 
     public LoadOrigin(String who, long startedAtMs, long dataAtMs, boolean isRestore, @Nullable Export export) {
@@ -68,7 +72,8 @@ public record LoadOrigin(
                 true,
                 restored,
                 hasGuardedWrites,
-                checkpointEndMs);
+                checkpointEndMs,
+                input);
     }
 
     public LoadOrigin restoring(@Nullable LoadedExport served) {
@@ -82,7 +87,8 @@ public record LoadOrigin(
                 isOfCheckpoint,
                 served,
                 hasGuardedWrites,
-                checkpointEndMs);
+                checkpointEndMs,
+                input);
     }
 
     public LoadOrigin guarding(boolean writes) {
@@ -96,7 +102,8 @@ public record LoadOrigin(
                 isOfCheckpoint,
                 restored,
                 writes,
-                checkpointEndMs);
+                checkpointEndMs,
+                input);
     }
 
     /** No checkpoint ends after the start of its load, whatever the clocks say. */
@@ -111,7 +118,23 @@ public record LoadOrigin(
                 isOfCheckpoint,
                 restored,
                 hasGuardedWrites,
-                Math.min(endMs, startedAtMs));
+                Math.min(endMs, startedAtMs),
+                input);
+    }
+
+    public LoadOrigin withInput(@Nullable String given) {
+        return new LoadOrigin(
+                who,
+                startedAtMs,
+                dataAtMs,
+                isRestore,
+                export,
+                snapshot,
+                isOfCheckpoint,
+                restored,
+                hasGuardedWrites,
+                checkpointEndMs,
+                given);
     }
 
     /**
@@ -134,6 +157,9 @@ public record LoadOrigin(
 
     /** The format version that this origin needs. */
     int since() {
+        if (input != null) {
+            return FormatFeature.LOAD_INPUTS.since();
+        }
         if (checkpointEndMs != 0) {
             return FormatFeature.CHECKPOINT_ENDS.since();
         }
@@ -151,6 +177,9 @@ public record LoadOrigin(
     LoadOrigin inFormat(int format) {
         if (format >= since()) {
             return this;
+        }
+        if (input != null) {
+            return withInput(null).inFormat(format);
         }
         if (FormatFeature.ROW_LINEAGE.isIn(format)) {
             return withCheckpointEnd(0);

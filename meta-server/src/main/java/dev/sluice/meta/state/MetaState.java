@@ -436,7 +436,7 @@ public final class MetaState {
             LoadHistory history = loadHistories.get(appId);
             AppLoad load = changed.byApp().get(appId);
             if (history != null && load != null && load.phase().goal() == LoadGoal.CLEAN_UP) {
-                next.putLoadHistory(history.moved(load));
+                next.putLoadHistory(history.moved(load, format));
             }
         }
         return next.done();

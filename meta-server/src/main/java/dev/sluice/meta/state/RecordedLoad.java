@@ -6,8 +6,11 @@ import dev.sluice.bulkload.load.LoadSource;
 import dev.sluice.bulkload.load.app.AppLoad;
 import dev.sluice.bulkload.load.app.AppPhase;
 import dev.sluice.bulkload.load.app.SetSize;
+import dev.sluice.bulkload.load.app.TableSize;
+import dev.sluice.common.FormatFeature;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.LoadMode;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,7 +52,7 @@ public record RecordedLoad(
     }
 
     /** Takes the result and the size from the load, once it has a result. */
-    RecordedLoad decided(AppLoad load) {
+    RecordedLoad decided(AppLoad load, int format) {
         Result decided;
         if (load.phase() instanceof AppPhase.CleaningUp cleaning) {
             decided = new Result(cleaning.result(), cleaning.reason());
@@ -64,11 +67,18 @@ public record RecordedLoad(
                 source,
                 mode,
                 rollbackTo,
-                load.setSize()
-                        .map(found -> new SetSize(found.rows(), found.bytes()))
-                        .orElse(null),
+                load.setSize().map(found -> summarize(found, format)).orElse(null),
                 decided,
                 endedAtMs);
+    }
+
+    private static SetSize summarize(SetSize size, int format) {
+        TableSize table = FormatFeature.LOAD_INPUTS.isIn(format) ? size.table() : null;
+        return new SetSize(
+                size.rows(),
+                size.bytes(),
+                null,
+                table == null ? null : TableSize.counted(table.entities().counted(), List.of()));
     }
 
     RecordedLoad orDecided(Result decided) {

@@ -1,7 +1,8 @@
 // Shows /ui/state, again and again. Texts of users only ever become text, never markup.
 const $ = selector => document.querySelector(selector);
-const BUSY_MS = 1000, IDLE_MS = 2000, SILENT_MS = 10000, PARTITIONS_MAX = 200, UNFOLDED_MAX = 4;
+const BUSY_MS = 1000, IDLE_MS = 2000, SILENT_MS = 10000, PARTITIONS_MAX = 200, SERVERS_MAX = 10, PLOTTED_MS = 600000;
 const open = new Map();     // ids of apps whose partitions are shown
+const rates = new WeakMap();  // the measured rates of each card, as [time, bytes per second]
 let token = "", timer = 0, heardMs = 0;
 
 /** An element with text or children. */
@@ -62,15 +63,15 @@ function bytes(count) {
 }
 
 function duration(seconds) {
-  if (seconds < 90) return seconds + " s";
-  const minutes = Math.round(seconds / 60);
-  if (minutes >= 72 * 60) return Math.floor(minutes / (24 * 60)) + " days";
-  return minutes < 90 ? minutes + " min" : Math.floor(minutes / 60) + " h " + minutes % 60 + " min";
+  if (seconds < 2 * 3600) return seconds < 120 ? seconds + " s" : Math.floor(seconds / 60) + " min";
+  return seconds < 72 * 3600 ? Math.floor(seconds / 3600) + " h" : Math.floor(seconds / (24 * 3600)) + " days";
 }
 
-const counted = (count, noun) => count + " " + noun + (count === 1 ? "" : "s");
+const counted = (count, noun) => count.toLocaleString("en") + " " + noun + (count === 1 ? "" : "s");
 const result = ({state, message}) => !message ? state : message.startsWith(state) ? message : state + ": " + message;
 const time = ms => new Date(ms).toLocaleString();
+const size = ({records, rows}) => records !== undefined ? counted(records, "record") : rows !== undefined ? counted(rows, "row") : "";
+const slots = server => server.slots ? server.slots.inUse + " of " + server.slots.limit + (server.slots.waiting ? ", " + server.slots.waiting + " waiting" : "") : "–";
 
 function figures(work) {
   const parts = [];
@@ -81,24 +82,59 @@ function figures(work) {
   return parts.join(", ");
 }
 
-function newCard(work) {
-  return make("article", {class: "card"},
+function newCard() {
+  const plot = document.createElementNS("http://www.w3.org/2000/svg", "svg");
+  plot.setAttribute("viewBox", "0 0 100 100");
+  plot.setAttribute("preserveAspectRatio", "none");
+  plot.append(document.createElementNS(plot.namespaceURI, "polygon"));
+  const card = make("article", {class: "card"},
     make("div", {class: "head"}, make("h3", {class: "text"}), make("div", {class: "actions"})),
-    make("p", {class: "text state"}), make("progress", {max: 100}),
-    make("p", {class: "soft text from"}), make("p", {class: "text message"}), make("ul", {class: "notes"}),
-    make("details", work.partitions.length > UNFOLDED_MAX ? {} : {open: ""},
-      make("summary"), make("ul", {class: "parts"}), make("p", {class: "soft more"})));
+    make("p", {class: "text state"}), make("progress", {max: 100}), make("p", {class: "soft text from"}),
+    make("ul", {class: "notes limits"}), make("ul", {class: "servers"}), make("p", {class: "soft"}),
+    make("figure", {}, plot, make("figcaption", {class: "soft"})),
+    make("details", {}, make("summary"), make("ul", {class: "notes"}), make("ul", {class: "parts"}), make("p", {class: "soft more"})));
+  rates.set(card, []);
+  return card;
+}
+
+/** Plots the rates that this page has seen. */
+function plot(figure, samples, work) {
+  const now = Date.now();
+  samples.push([now, work.bytesPerSecond]);
+  while (now - samples[0][0] > PLOTTED_MS) samples.shift();
+  const spanMs = Math.max(1, now - samples[0][0]), peak = Math.max(...samples.map(([, rate]) => rate));
+  figure.hidden = peak === 0 || samples.length < 2;
+  figure.querySelector("polygon").setAttribute("points",
+    "0,100 " + samples.map(([at, rate]) => 100 * (at - samples[0][0]) / spanMs + "," + (100 - 85 * rate / (peak || 1))).join(" ") + " 100,100");
+  text(figure.lastElementChild, "Rate in the last " + duration(Math.round(spanMs / 1000)) + ", at most " + bytes(peak) + "/s");
+}
+
+function fillServer(item, server) {
+  const [address, use, count, strip] = item.children;
+  text(address, server.address);
+  text(use, server.slots ? "slots: " + slots(server) : "");
+  text(count, server.percents.filter(percent => percent === 100).length + " of " + server.percents.length + " done");
+  strip.classList.toggle("dense", server.percents.length > 64);
+  list(strip, server.percents.entries(), ([at]) => at, () => make("i"), (cell, [, percent]) => cell.style.setProperty("--done", percent + "%"));
 }
 
 function fillCard(card, work) {
-  const [head, state, progress, from, message, notes, details] = card.children;
-  const [count, parts, more] = details.children;
-  text(head.firstElementChild, work.app + ": " + work.kind);
-  text(state, work.state + ", " + work.percent + "%" + (figures(work) ? ", " + figures(work) : ""));
+  const [head, state, progress, from, limits, servers, others, figure, details] = card.children;
+  const [count, notes, parts, more] = details.children;
+  text(head.firstElementChild, work.app + ": " + work.mode);
+  text(state, work.step + ", " + work.percent + "%" + (figures(work) ? ", " + figures(work) : ""));
   progress.value = work.percent;
   progress.setAttribute("aria-label", work.kind + " of " + work.app);
-  text(from, `${work.kind} ${work.id} ${work.kind === "load" ? "from" : "into"} ${work.from}, started ${time(work.startedMs)}`);
-  show(message, work.message);
+  const place = work.kind === "checkpoint" ? "into " + work.from : (work.mode === "rollback" ? "to " : "from ") + work.input;
+  text(from, work.kind + " " + work.id + (work.startedMs ? ` ${place}, started ${time(work.startedMs)}` : ""));
+  list(limits, [work.message, ...work.limits].filter(Boolean), note => note, () => make("li", {class: "text"}), text);
+  const sum = server => server.percents.reduce((total, percent) => total + percent, 0) / server.percents.length;
+  const slowest = new Set([...work.servers].sort((a, b) => sum(a) - sum(b)).slice(0, SERVERS_MAX));
+  list(servers, work.servers.filter(server => slowest.has(server)), server => server.address,
+    () => make("li", {}, make("span", {class: "address"}), make("span"), make("span"), make("span", {class: "strip", "aria-hidden": true})), fillServer);
+  const hidden = work.servers.length - slowest.size;
+  show(others, hidden ? "and " + counted(hidden, "server") + " at least as far" : "");
+  plot(figure, rates.get(card), work);
   list(notes, work.notes, note => note.text, () => make("li", {class: "text"}, make("div"), make("div", {class: "soft"})),
     (item, note) => {
       text(item.children[0], note.text);
@@ -108,7 +144,7 @@ function fillCard(card, work) {
     action => make("button", action === "cancel" ? {class: "danger"} : {}, action[0].toUpperCase() + action.slice(1)),
     (button, action) => {
       button.setAttribute("aria-label", action + " the " + work.kind + " of " + work.app);
-      button.onclick = () => action === "cancel" ? ask(work) : act(work, action);
+      button.onclick = () => action === "cancel" ? ask(work) : control(work, action);
     });
   text(count, counted(work.partitions.length + work.morePartitions, "partition"));
   list(parts, work.partitions, part => part.index,
@@ -131,21 +167,10 @@ function fillPart(item, part) {
   show(waits, part.waits);
 }
 
-function fillEnded(tr, work) {
-  fill(tr, [[work.app], [work.kind], [work.id, "id"], [result(work), work.failed ? "bad" : ""], [time(work.startedMs)]]);
-}
-
-function health(app) {
-  if (app.restoreFailed) return ["restore failed: clients are refused", "bad"];
-  if (app.unreadable) return [app.unreadable + " of " + app.partitions + " partitions cannot be read", "bad"];
-  if (app.unwritable) return [app.unwritable + " of " + app.partitions + " partitions may refuse writes", "bad"];
-  if (app.healthy < app.partitions) return [app.partitions - app.healthy + " of " + app.partitions + " partitions lack replicas", "bad"];
-  return ["healthy", "good"];
-}
-
 function newApp(app) {
-  const details = make("details", {class: "app"}, make("summary", {}, make("strong"), make("span", {class: "soft"}), make("span"), make("span")),
-    make("div", {class: "loads"}), make("div", {class: "partitions"}));
+  const details = make("details", {class: "app"}, make("summary", {}, make("strong"), make("span"), make("span"), make("span"), make("span"), make("span"),
+      make("span", {class: "bad why"})),
+    make("p", {class: "soft text more"}), make("div", {class: "loads"}), make("div", {class: "partitions"}));
   details.ontoggle = () => {
     if (details.open) {
       open.set(app.id, details);
@@ -157,18 +182,23 @@ function newApp(app) {
   return details;
 }
 
-function fillApp(details, app) {
-  const [name, size, age, state] = details.firstElementChild.children;
+function fillApp(details, app, work) {
+  const [name, state, records, disk, age, last, why] = details.firstElementChild.children;
   details.dataset.name = app.name;
   text(name, app.name);
-  text(size, "id " + app.id + ", " + counted(app.partitions, "partition") + " × " + app.replicas
-    + (app.diskBytes === undefined ? "" : ", " + bytes(app.diskBytes))
-    + (app.quotaPercent === undefined ? "" : ", " + app.quotaPercent + "% of its quota"));
-  show(age, app.dataAgeSeconds === undefined ? "" : dataAge(app));
-  age.className = app.loadOverdue ? "bad" : "soft";
-  const [words, kind] = health(app);
-  text(state, words);
-  state.className = kind;
+  text(state, app.state);
+  state.className = app.state === "healthy" ? "good" : "bad";
+  const served = app.served;
+  text(records, size(served).replace(" ", served.merges || served.hasClientWrites ? "+ " : " "));
+  text(disk, (app.diskBytes === undefined ? "" : bytes(app.diskBytes)) + (app.quotaPercent === undefined ? "" : ", " + app.quotaPercent + "% of its quota"));
+  text(age, app.dataAgeSeconds === undefined ? "" : dataAge(app));
+  age.className = app.loadOverdue ? "bad" : "";
+  const [load] = app.loads;
+  text(last, !load ? "no load" : [load.mode + " " + load.state, duration(Math.floor(load.durationMs / 1000)), size(load)].filter(Boolean).join(", "));
+  last.className = load?.failed ? "bad" : "";
+  show(why, work.filter(each => each.app === app.name && each.failed).map(each => each.kind + " " + result(each)).join("; "));
+  text(details.children[1], `Id ${app.id}; ${app.healthy} of ${counted(app.partitions, "partition")} with ${counted(app.replicas, "replica")}; `
+    + (app.lastBackup ? `last backup ${time(app.lastBackup.startedMs)}, in ${app.lastBackup.place}` : "no backup"));
 }
 
 function dataAge(app) {
@@ -187,7 +217,7 @@ function expand(details) {
 }
 
 async function loads(details) {
-  const labels = ["Id", "Started", "Who", "Mode", "Source", "Rows", "Size", "Duration", "Result"];
+  const labels = ["Id", "Started", "Who", "Mode", "Input", "Loaded", "Size", "Duration", "Result"];
   const answer = await fetch("/ui/loads?name=" + encodeURIComponent(details.dataset.name));
   if (!answer.ok) return;
   const history = await answer.json();
@@ -195,9 +225,9 @@ async function loads(details) {
   if (!parent.firstChild) parent.append(newTable("Load history", labels));
   parent.hidden = history.length === 0;
   list(parent.firstChild.tBodies[0], history, load => load.id, () => row(labels),
-    (tr, load) => fill(tr, [[load.id, "id"], [time(load.startedMs)], [load.who], [load.mode], [load.from],
-      [load.rows === undefined ? "-" : load.rows.toLocaleString()], [load.bytes === undefined ? "-" : bytes(load.bytes)],
-      [duration(Math.round(load.durationMs / 1000))], [result(load), load.failed ? "bad" : ""]]));
+    (tr, load) => fill(tr, [[load.id, "id"], [time(load.startedMs)], [load.who], [load.mode], [load.input],
+      [size(load) || "-"], [load.bytes === undefined ? "-" : bytes(load.bytes)],
+      [duration(Math.floor(load.durationMs / 1000))], [result(load), load.failed ? "bad" : ""]]));
 }
 
 async function partitions(details) {
@@ -223,6 +253,8 @@ async function partitions(details) {
 function render(state) {
   heardMs = Date.now();
   $("main").hidden = state.follows !== undefined;
+  text($("#health"), state.summary || "");
+  $("#health").className = {healthy: "good", restricted: "restricted"}[state.health] || "bad";
   if (state.follows !== undefined) {
     text($("#summary"), "This meta server is a follower. ");
     if (state.follows) $("#summary").append(make("a", {href: location.protocol + "//" + state.follows + "/ui"}, "The leader is " + state.follows));
@@ -239,20 +271,21 @@ function render(state) {
     + (state.refusal ? ". Actions are disabled: " + state.refusal : ""));
   list($("#problems"), state.problems, problem => problem, () => make("li", {class: "text"}), text);
   const running = state.work.filter(work => work.running);
-  const ended = state.work.filter(work => !work.running && work.state !== "none").sort((a, b) => b.startedMs - a.startedMs);
+  $("#limit").hidden = !state.maySetLimit;
+  $("#slots").placeholder = [...new Set(state.nodes.filter(node => node.slots).map(node => node.slots.limit))].join(", ");
   const key = work => work.kind + work.id;
   $("#idle").hidden = running.length > 0;
   list($("#running"), running, key, newCard, fillCard);
-  $("#ended").hidden = ended.length === 0;
-  list($("#ended tbody"), ended, key, () => row(["App", "Operation", "Id", "Result", "Started"]), fillEnded);
   $("#apps .none").hidden = state.apps.length > 0;
-  list($("#apps .list"), state.apps, app => app.id, newApp, fillApp);
+  list($("#apps .list"), state.apps, app => app.id, newApp, (details, app) => fillApp(details, app, state.work));
   open.forEach(expand);
-  list($("#nodes tbody"), state.nodes, node => node.address, () => row(["Address", "State", "Rack", "Primaries", "Secondaries"]),
-    (tr, node) => fill(tr, [[node.address, "address"], [(node.alive ? "alive" : "dead") + (node.drain ? ", " + node.drain : ""), node.alive ? "good" : "bad"],
+  list($("#nodes tbody"), state.nodes, node => node.address, () => row(["Address", "State", "Disk", "Download slots", "Rack", "Primaries", "Secondaries"]),
+    (tr, node) => fill(tr, [[node.address, "address"],
+      [node.state + (node.downSinceMs ? ", since " + time(node.downSinceMs) : "") + (node.drain ? ", " + node.drain : ""), node.alive ? "good" : "bad"],
+      [node.disk ? node.disk.usedPercent + "% of " + bytes(node.disk.capacityBytes) : "–"], [slots(node)],
       [node.rack || "–"], [node.primaries], [node.secondaries]]));
   list($("#metas tbody"), state.metaServers, server => server.address, () => row(["Address", "State", "Role"]),
-    (tr, server) => fill(tr, [[server.address, "address"], server.alive ? ["alive", "good"] : ["dead", "bad"], [server.leader ? "leader" : "follower"]]));
+    (tr, server) => fill(tr, [[server.address, "address"], server.alive ? ["up", "good"] : ["down", "bad"], [server.leader ? "leader" : "follower"]]));
   return running.length > 0;
 }
 
@@ -265,6 +298,7 @@ async function refresh() {
     busy = render(await answer.json());
     text($("#trouble"), "");
   } catch (problem) {
+    text($("#health"), "");
     text($("#summary"), "The health of the cluster is unknown.");
     text($("#trouble"), "No response from this meta server" + (heardMs ? " since " + time(heardMs) + "; the data below may be out of date" : "")
       + " (" + problem.message + "). Retrying every few seconds.");
@@ -273,11 +307,11 @@ async function refresh() {
   if (!document.hidden) timer = setTimeout(refresh, busy ? BUSY_MS : IDLE_MS);
 }
 
-async function act(work, action) {
-  const what = action + " the " + work.kind + " of " + work.app;
+const control = (work, action) => act(action + " the " + work.kind + " of " + work.app, {kind: work.kind, action, app: work.app});
+
+async function act(what, request) {
   try {
-    const answer = await fetch("/ui/act", {method: "POST", headers: {"X-Sluice-Token": token},
-      body: JSON.stringify({kind: work.kind, action, app: work.app})});
+    const answer = await fetch("/ui/act", {method: "POST", headers: {"X-Sluice-Token": token}, body: JSON.stringify(request)});
     text($("#told"), answer.ok ? "Done: " + what + "." : "Refused: " + what + ". " + await answer.text());
   } catch (problem) {
     text($("#told"), "Outcome unknown: " + what + " (" + problem.message + ").");
@@ -291,10 +325,16 @@ function ask(work) {
   text($("#ask-why"), work.kind === "load" ? "The downloaded files will be deleted. The app's rows will not change."
     : "The files written so far will be discarded. Older checkpoints are kept.");
   text($("#ask-yes"), "Cancel the " + work.kind);
-  $("#ask-yes").onclick = () => { dialog.close(); act(work, "cancel"); };
+  $("#ask-yes").onclick = () => { dialog.close(); control(work, "cancel"); };
   $("#ask-no").onclick = () => dialog.close();
   dialog.showModal();
 }
 
+$("#limit").onsubmit = event => {
+  event.preventDefault();
+  const value = String($("#slots").valueAsNumber);
+  $("#slots").value = "";
+  act("set max_concurrent_bulk_load_downloading_count to " + value + " on all servers", {kind: "limit", action: "set", value});
+};
 document.addEventListener("visibilitychange", () => { if (!document.hidden) refresh(); });
 refresh();

@@ -401,7 +401,21 @@ class JournalEntryTest {
                     new LoadChange.Moved(new AppPhase.CleaningUp(
                             BulkLoadStatus.BLS_FAILED,
                             new LoadError(ErrorCode.ERR_CORRUPTION, "1.sst", StoreFaultKind.MISSING),
-                            0))));
+                            0))),
+            new LoadRecord.LoadStarted(
+                    new LoadPlan(
+                            9999,
+                            1001,
+                            new LoadSource("local", "r", "c", "users"),
+                            0,
+                            0,
+                            "full",
+                            2,
+                            0,
+                            9999,
+                            null,
+                            null),
+                    new LoadOrigin("alice", 9999, 9999, false).withInput("/exports/users")));
 
     @Test
     void everyRecordIsReadBackAsItWasWritten() {
@@ -444,6 +458,10 @@ class JournalEntryTest {
         Set<String> ofTheSixth =
                 Set.of("CheckpointPaused", "ScheduleSet", "CheckpointsMarkedForDeletion", "CheckpointsDeleted");
         for (MetaRecord record : ONE_OF_EACH) {
+            if (record.toString().contains("input=/exports")) {
+                assertThat(new JournalEntry(1, 1, List.of(record)).format()).isEqualTo(15);
+                continue;
+            }
             if (record.toString().matches(".*(EligibilitySet|loadId=9998, change=Moved).*")) {
                 assertThat(new JournalEntry(1, 1, List.of(record)).format()).isEqualTo(14);
                 continue;

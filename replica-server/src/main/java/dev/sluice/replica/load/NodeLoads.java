@@ -348,7 +348,7 @@ public final class NodeLoads implements ReplicaLoads.Factory, AutoCloseable {
         return new SlotObstacle(slots.limit(), slots.appsBesides(appId));
     }
 
-    TransferSlots slots() {
+    public TransferSlots slots() {
         return slots;
     }
 

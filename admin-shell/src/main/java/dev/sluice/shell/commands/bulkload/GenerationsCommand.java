@@ -1,12 +1,12 @@
 package dev.sluice.shell.commands.bulkload;
 
+import dev.sluice.client.AdminClient;
 import dev.sluice.client.ClientException;
 import dev.sluice.client.LoadTargets;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.view.TextTable;
 import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.shell.session.SessionCommand;
-import dev.sluice.shell.session.ShellSession;
 import dev.sluice.wire.bulkload.QueryLoadTargetRequest;
 import dev.sluice.wire.bulkload.QueryLoadTargetResponse;
 import java.time.Instant;
@@ -43,7 +43,7 @@ final class GenerationsCommand extends SessionCommand {
                 "oldest_as_of");
         AppGenerations generations = AppGenerations.query(session.admin(), app.require());
         QueryLoadTargetResponse loads = queryLoads(
-                session, app.require(), needed -> session.warn("export_as_of and oldest_as_of need " + needed));
+                session.admin(), app.require(), needed -> session.warn("export_as_of and oldest_as_of need " + needed));
         Map<Long, Long> exportTimes = Objects.requireNonNullElse(loads.getExportTimesMs(), Map.of());
         String oldestAsOf = generations.oldestAsOfMs().isPresent() && loads.isSetOldestAsOfMs()
                 ? describeOldest(Math.max(generations.oldestAsOfMs().getAsLong(), loads.getOldestAsOfMs()))
@@ -74,9 +74,9 @@ final class GenerationsCommand extends SessionCommand {
      * Returns an empty reply if the user may not load the app or the meta server lacks this request, and tells {@code onMissing}
      * what is needed.
      */
-    static QueryLoadTargetResponse queryLoads(ShellSession session, String app, Consumer<String> onMissing) {
+    static QueryLoadTargetResponse queryLoads(AdminClient admin, String app, Consumer<String> onMissing) {
         try {
-            return new LoadTargets(session.admin()).query(new QueryLoadTargetRequest(app));
+            return new LoadTargets(admin).query(new QueryLoadTargetRequest(app));
         } catch (ClientException e) {
             if (e.error() != ErrorCode.ERR_ACL_DENY && e.error() != ErrorCode.ERR_HANDLER_NOT_FOUND) {
                 throw e;

@@ -10,6 +10,7 @@ import dev.sluice.client.OperationTracker.Forecast;
 import dev.sluice.client.OperationTracker.StartedLoad;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.command.JsonText;
+import dev.sluice.common.text.Launcher;
 import dev.sluice.common.time.Clock;
 import dev.sluice.common.time.RateMeter;
 import dev.sluice.common.time.SystemClock;
@@ -19,6 +20,7 @@ import dev.sluice.shell.cli.LoadConditionOptions;
 import dev.sluice.shell.cli.LoadPriorityOption;
 import dev.sluice.shell.cli.ShellFailure;
 import dev.sluice.shell.display.LoadView;
+import dev.sluice.shell.display.WorkView;
 import dev.sluice.shell.session.JsonOption;
 import dev.sluice.shell.session.SessionCommand;
 import dev.sluice.shell.session.ShellSession;
@@ -137,17 +139,22 @@ public final class LoadCommands {
         Predicate<LoadStatus> isHeld = status -> untilHeld && status.isHeld();
         Clock clock = new SystemClock();
         RateMeter percentMeter = new RateMeter();
+        WorkView block = session.isForPeople(json) ? new WorkView() : null;
         LoadStatus end = Watch.until(
                 session,
                 json,
-                session.tracker().followLoad(load),
+                session.tracker().followLoad(load, block),
                 isHeld.or(LoadStatus::isEnded),
                 (status, display) -> {
+                    if (block != null) {
+                        block.showOn(display, status.app());
+                        return;
+                    }
                     LoadView view = new LoadView(status, percentMeter);
                     percentMeter.record(clock.nowMs(), view.percent());
                     view.showOn(display);
                 });
-        reportWrites(session, json, end);
+        reportEnd(session, json, end);
         if (session.json(json)) {
             session.printMessage(json, "", LoadTables.json(end, LoadTables.ALL, false));
         } else if (!end.isEnded() && !isHeld.test(end)) {
@@ -160,8 +167,11 @@ public final class LoadCommands {
                 : ExitCodes.FAILED;
     }
 
-    static void reportWrites(ShellSession session, JsonOption json, LoadStatus end) {
-        if (!session.json(json)) {
+    static void reportEnd(ShellSession session, JsonOption json, LoadStatus end) {
+        if (session.isForPeople(json) && end.isEnded()) {
+            LoadSummary.describe(session.admin(), end, session.zone(), session::warn)
+                    .forEach(session.out()::println);
+        } else if (!session.json(json)) {
             LoadView.reportWrites(end, session.out()::println, session::warn);
         }
     }
@@ -312,7 +322,16 @@ public final class LoadCommands {
 
         private void printStarted(long loadId) {
             String started = "start bulk load succeed";
-            if (conditions.conditions().holds()) {
+            if (session.isForPeople(json)) {
+                session.printMessage(
+                        json,
+                        "Started load " + loadId + " of app '" + app.name + "'."
+                                + (watch
+                                        ? ""
+                                        : " 'status " + Launcher.quote(app.name) + " --watch' shows its progress."));
+                OperationTracker.findBlockedWrites(mode(), conditions.conditions())
+                        .ifPresent(session.out()::println);
+            } else if (conditions.conditions().holds()) {
                 Map<String, Object> fields = new LinkedHashMap<>();
                 fields.put("result", started);
                 fields.put("load_id", loadId);
@@ -509,7 +528,9 @@ public final class LoadCommands {
             long target = generation == null ? kept.previous() : generation;
             kept.requireKept(target);
             QueryLoadTargetResponse loads = GenerationsCommand.queryLoads(
-                    session, name, needed -> session.warn("comparing the generations' exports needs " + needed));
+                    session.admin(),
+                    name,
+                    needed -> session.warn("comparing the generations' exports needs " + needed));
             checkExpiry(kept, target, loads);
             checkSameExport(kept, target, loads);
             AppGenerations.Lacks lacks = kept.lacksOf(target);
@@ -603,7 +624,14 @@ public final class LoadCommands {
             ShellSession session, JsonOption json, String app, String verb, BulkLoadControlType type) {
         return attempt(session, json, verb, () -> {
             session.tracker().control(app, type).ifPresent(session::warn);
-            return verb + " bulk load succeed";
+            String load = "The load of app '" + app + "' ";
+            return !session.isForPeople(json)
+                    ? verb + " bulk load succeed"
+                    : switch (type) {
+                        case BLC_PAUSE -> load + "is paused, and keeps its files. resume_bulk_load resumes it.";
+                        case BLC_RESTART -> load + "is resumed.";
+                        case BLC_CANCEL, BLC_FORCE_CANCEL -> load + "is canceled. The app is unchanged.";
+                    };
         });
     }
 }

@@ -1,10 +1,14 @@
 package dev.sluice.shell.commands.bulkload;
 
 import dev.sluice.client.LoadHistoryEntry;
+import dev.sluice.client.StatusQueries;
+import dev.sluice.common.status.PastLoad;
+import dev.sluice.common.view.CountFormat;
 import dev.sluice.common.view.TextTable;
 import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.shell.cli.ShellFailure;
 import dev.sluice.shell.display.DisplayFormats;
+import dev.sluice.shell.display.StatusView;
 import dev.sluice.shell.session.SessionCommand;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -40,6 +44,14 @@ final class LoadHistoryCommand extends SessionCommand {
         if (limit < 1) {
             throw new ShellFailure("--limit " + limit + ": expected 1 or more");
         }
+        if (session.isForPeople(json)) {
+            List<PastLoad> history = new StatusQueries(session.admin()).history(app);
+            history.stream().limit(limit).forEach(this::print);
+            if (history.isEmpty()) {
+                session.printMessage(json, "App '" + app + "' has had no load.");
+            }
+            return ExitCodes.DONE;
+        }
         List<LoadHistoryEntry> loads =
                 session.admin().loadHistory(app).stream().limit(limit).toList();
         if (session.json(json)) {
@@ -53,6 +65,28 @@ final class LoadHistoryCommand extends SessionCommand {
             session.print(json, table(loads));
         }
         return ExitCodes.DONE;
+    }
+
+    /** A table would be twice as wide as a terminal. */
+    private void print(PastLoad load) {
+        String count = DisplayFormats.count(load.records(), load.rows());
+        session.out()
+                .printf(
+                        "%s  %s %s after %s%s%n",
+                        session.time(load.startedMs()),
+                        load.mode(),
+                        load.state(),
+                        DisplayFormats.duration(load.durationMs() / 1000),
+                        (count.isEmpty() ? "" : ", " + count)
+                                + (load.bytes() == null ? "" : ", " + CountFormat.bytes(load.bytes())));
+        session.out()
+                .printf(
+                        "  %s %s%n",
+                        load.mode().equals("rollback") ? "to" : "from", StatusView.describeInput(load, session.zone()));
+        session.out()
+                .printf(
+                        "  load %d, by %s%s%n",
+                        load.id(), load.who(), load.message().isEmpty() ? "" : ": " + load.message());
     }
 
     private TextTable table(List<LoadHistoryEntry> loads) {

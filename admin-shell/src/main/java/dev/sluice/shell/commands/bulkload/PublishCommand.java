@@ -8,12 +8,14 @@ import dev.sluice.common.view.TextTable;
 import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.shell.display.LoadView;
 import dev.sluice.shell.display.ProgressDisplay;
+import dev.sluice.shell.display.WorkView;
 import dev.sluice.shell.session.SessionCommand;
 import dev.sluice.shell.session.Watch;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -58,15 +60,20 @@ final class PublishCommand extends SessionCommand {
         if (!approval.note().isEmpty() && !session.json(json)) {
             session.out().println(approval.note());
         }
-        List<Supplier<LoadStatus>> queries =
-                approval.loads().stream().map(session.tracker()::followLoad).toList();
+        boolean isForPeople = session.isForPeople(json);
+        List<WorkView> blocks =
+                approval.loads().stream().map(load -> new WorkView()).toList();
+        List<Supplier<LoadStatus>> queries = IntStream.range(0, blocks.size())
+                .mapToObj(
+                        i -> session.tracker().followLoad(approval.loads().get(i), isForPeople ? blocks.get(i) : null))
+                .toList();
         List<LoadStatus> ends = Watch.until(
                 session,
                 json,
                 () -> queries.stream().map(Supplier::get).toList(),
                 PublishCommand::isSettled,
-                PublishCommand::show);
-        ends.forEach(end -> LoadCommands.reportWrites(session, json, end));
+                isForPeople ? (loads, display) -> draw(loads, blocks, display) : PublishCommand::show);
+        ends.forEach(end -> LoadCommands.reportEnd(session, json, end));
         if (session.json(json)) {
             TextTable table =
                     TextTable.columns("loads", "app_name", "app_bulk_load_status", "hint", "load_id", "client_writes");
@@ -91,6 +98,13 @@ final class PublishCommand extends SessionCommand {
 
     private static boolean isVisible(LoadStatus load) {
         return load.isEnded() && load.status() == BulkLoadStatus.BLS_SUCCEED;
+    }
+
+    private static void draw(List<LoadStatus> loads, List<WorkView> blocks, ProgressDisplay display) {
+        display.draw(screen -> IntStream.range(0, loads.size())
+                .mapToObj(i -> blocks.get(i).lines(loads.get(i).app(), screen, (screen.rows() - 1) / loads.size()))
+                .flatMap(List::stream)
+                .toList());
     }
 
     private static void show(List<LoadStatus> loads, ProgressDisplay display) {

@@ -8,6 +8,7 @@ import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.shell.cli.ShellFailure;
 import dev.sluice.shell.display.DisplayFormats;
 import dev.sluice.shell.display.ProgressDisplay;
+import dev.sluice.shell.display.WorkView;
 import dev.sluice.shell.session.AppCommand;
 import dev.sluice.shell.session.AppWarnings;
 import dev.sluice.shell.session.JsonOption;
@@ -30,13 +31,14 @@ public final class CheckpointCommands {
 
     /** Shows the progress of an app checkpoint until it ends or the user interrupts. Throws if the checkpoint failed. */
     private static int watch(ShellSession session, JsonOption json, OperationId checkpoint) {
-        Supplier<Optional<CheckpointStatus>> query = session.tracker().followCheckpoint(checkpoint);
+        WorkView block = new WorkView();
+        Supplier<Optional<CheckpointStatus>> query = session.tracker().followCheckpoint(checkpoint, block);
         CheckpointStatus end = Watch.until(
                 session,
                 json,
                 () -> required(checkpoint.app(), query.get()),
                 CheckpointStatus::isEnded,
-                CheckpointCommands::show);
+                session.isLive() ? (status, display) -> block.showOn(display, status.app()) : CheckpointCommands::show);
         String app = end.app();
         if (!end.isEnded()) {
             session.printMessage(

@@ -34,7 +34,7 @@ public final class ClusterCommands {
     private ClusterCommands() {}
 
     public static List<Object> all() {
-        return List.of(new ClusterInfo(), new Nodes(), new GetLevel(), new SetLevel());
+        return List.of(new StatusCommand(), new ClusterInfo(), new Nodes(), new GetLevel(), new SetLevel());
     }
 
     @Command(name = "cluster_info", description = "Shows cluster information from the meta leader.")

@@ -121,7 +121,7 @@ public final class RemoteCommand {
 
         @Override
         public Integer call() {
-            return run(session, targets, command, arguments, session.isLive() && !session.json(json));
+            return run(session, targets, command, arguments, session.isForPeople(json));
         }
     }
 

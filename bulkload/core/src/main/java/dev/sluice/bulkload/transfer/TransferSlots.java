@@ -129,6 +129,11 @@ public final class TransferSlots {
         return held.size();
     }
 
+    /** The slots in use, the limit and the number of waiters, as of one moment. */
+    public synchronized List<Integer> usage() {
+        return List.of(held.size(), limit, waiting.size());
+    }
+
     /** Slots whose holders are stalled. */
     public synchronized int stalled() {
         return findStalled().size();

@@ -57,8 +57,8 @@ final class RpcRights {
                         AdminRpcs.CLUSTER_INFO,
                         AdminRpcs.QUERY_META_LEADER,
                         AdminRpcs.NEGOTIATION));
-        // Its handler shows each client only the apps that it may see.
-        put(rights, Right.FIND, List.of(AdminRpcs.LIST_APPS));
+        // Their handlers show each client only what it may see.
+        put(rights, Right.FIND, List.of(AdminRpcs.LIST_APPS, AdminRpcs.QUERY_STATUS));
         put(
                 rights,
                 Right.READ,

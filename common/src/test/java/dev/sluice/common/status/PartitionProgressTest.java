@@ -1,4 +1,4 @@
-package dev.sluice.meta.http;
+package dev.sluice.common.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class WebPageProgressTest {
+class PartitionProgressTest {
     private static final HostPort A = new HostPort("10.0.0.1", 34801);
     private static final HostPort B = new HostPort("10.0.0.2", 34801);
 
@@ -37,7 +37,7 @@ class WebPageProgressTest {
                         "has 2 members, needs 3, " + A + " downloading (throttled, by half) 40%, " + B
                                 + " waiting for a download slot"));
 
-        assertThat(WebPageProgress.of(load).get("partitions"))
+        assertThat(PartitionProgress.of(load).get("partitions"))
                 .isEqualTo(List.of(Map.of(
                         "index",
                         0,
@@ -70,7 +70,7 @@ class WebPageProgressTest {
         waiting.put(10, A + " /data: no space left on this device");
         load.getDetails().setWaiting(waiting);
 
-        Map<String, Object> shown = WebPageProgress.of(load);
+        Map<String, Object> shown = PartitionProgress.of(load);
 
         assertThat(shown.get("notes"))
                 .isEqualTo(List.of(
@@ -97,7 +97,7 @@ class WebPageProgressTest {
                                     Wire.address(A),
                                     new PartitionBulkLoadState().setDownloadProgress(index < 10 ? 90 : 6)));
         }
-        Map<String, Object> shown = WebPageProgress.of(load);
+        Map<String, Object> shown = PartitionProgress.of(load);
         assertThat((List<?>) shown.get("partitions"))
                 .hasSize(50)
                 .first()
@@ -114,13 +114,13 @@ class WebPageProgressTest {
         "9, true,  canceled by an operator, canceled, false",
     })
     void endedCheckpointShowsItsOutcome(long endedMs, boolean hasNone, String message, String state, boolean failed) {
-        Map<String, Object> shown = WebPageProgress.of(new BackupItem()
+        Progress shown = Progress.of(new BackupItem()
                 .setEndTimeMs(endedMs)
                 .setCanceled(state.equals("canceled"))
                 .setIsBackupFailed(hasNone)
                 .setMessage(message)
                 .setPartitions(List.of(new BackupPartition())));
-        assertThat(shown).containsEntry("state", state).containsEntry("failed", failed);
+        assertThat(shown).returns(state, Progress::state).returns(failed, Progress::failed);
     }
 
     private static QueryBulkLoadResponse loading(int partitions) {

@@ -1,4 +1,4 @@
-package dev.sluice.meta.http;
+package dev.sluice.common.status;
 
 import dev.sluice.common.rpc.Wire;
 import dev.sluice.common.view.LegacyReasons;
@@ -6,11 +6,7 @@ import dev.sluice.common.view.SharedNotes;
 import dev.sluice.wire.WireAddress;
 import dev.sluice.wire.admin.BackupItem;
 import dev.sluice.wire.admin.BackupPartition;
-import dev.sluice.wire.bulkload.BulkLoadStatus;
-import dev.sluice.wire.bulkload.IngestionStatus;
-import dev.sluice.wire.bulkload.LoadDetails;
 import dev.sluice.wire.bulkload.LoadReason;
-import dev.sluice.wire.bulkload.LoadTransfer;
 import dev.sluice.wire.bulkload.PartitionBulkLoadState;
 import dev.sluice.wire.bulkload.QueryBulkLoadResponse;
 import java.util.ArrayList;
@@ -21,12 +17,12 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Converts the progress of loads and app checkpoints to the fields that the web page shows. */
-final class WebPageProgress {
+/** Describes the slowest partitions of a load or an app checkpoint, as the fields {@code partitions}, {@code notes} and {@code morePartitions}. */
+final class PartitionProgress {
     /** Maximum number of partitions listed. Those with the least progress are chosen. */
     private static final int PARTITIONS_MAX = 50;
 
-    private WebPageProgress() {}
+    private PartitionProgress() {}
 
     /**
      * One partition of a load or checkpoint.
@@ -71,42 +67,12 @@ final class WebPageProgress {
     }
 
     static Map<String, Object> of(QueryBulkLoadResponse load) {
-        Map<String, Object> fields = new LinkedHashMap<>();
-        BulkLoadStatus status = load.getAppStatus();
-        boolean running = load.isIsBulkLoading();
-        fields.put("running", running);
-        fields.put("state", load.isSetDetails() && load.getDetails().isHeld() ? "held" : label(status));
-        fields.put("failed", status == BulkLoadStatus.BLS_FAILED);
         List<Part> parts = new ArrayList<>();
-        LoadDetails details = load.getDetails();
         List<LoadReason> reasons = LegacyReasons.of(load);
-        for (int index = 0; running && index < load.getPartitionsStatusSize(); index++) {
+        for (int index = 0; load.isIsBulkLoading() && index < load.getPartitionsStatusSize(); index++) {
             parts.add(part(load, index, reasons));
         }
-        fields.put("percent", (int)
-                parts.stream().mapToInt(Part::percent).average().orElse(0));
-        if (details != null && details.isSetTransfer()) {
-            LoadTransfer transfer = details.getTransfer();
-            fields.put("percent", percent(transfer.getBytesDone(), transfer.getBytesTotal()));
-            addTransfer(
-                    fields,
-                    transfer.getBytesDone(),
-                    transfer.getBytesTotal(),
-                    transfer.getBytesPerSecond(),
-                    transfer.isSetSecondsLeft() ? transfer.getSecondsLeft() : null);
-        }
-        String cause = reasons.isEmpty() ? "" : reasons.get(0).getText();
-        fields.put("message", running ? (details == null ? "" : details.getNote()) : cause);
-        fields.put(
-                "actions",
-                switch (status) {
-                    case BLS_DOWNLOADING -> running ? List.of("pause", "cancel") : List.of();
-                    case BLS_DOWNLOADED -> running ? List.of("cancel") : List.of();
-                    case BLS_PAUSING, BLS_PAUSED -> running ? List.of("resume", "cancel") : List.of();
-                    case BLS_INVALID, BLS_INGESTING, BLS_SUCCEED, BLS_FAILED, BLS_CANCELED -> List.of();
-                });
-        addParts(fields, parts);
-        return fields;
+        return fields(parts);
     }
 
     private static Part part(QueryBulkLoadResponse load, int index, List<LoadReason> reasons) {
@@ -127,7 +93,7 @@ final class WebPageProgress {
         for (Map.Entry<WireAddress, PartitionBulkLoadState> each :
                 load.getBulkLoadStates().get(index).entrySet()) {
             PartitionBulkLoadState state = each.getValue();
-            int percent = percent(state);
+            int percent = Progress.percent(state);
             sum += percent;
             String node = Wire.hostPort(each.getKey()).toString();
             String note = notes.remove(node);
@@ -136,45 +102,16 @@ final class WebPageProgress {
         notes.forEach((node, note) -> replicas.add(new Replica(node, null, note)));
         replicas.sort(Comparator.comparing(Replica::node));
         int percent = sum / Math.max(1, Math.max(replicas.size(), load.getMaxReplicaCount()));
-        return new Part(index, label(load.getPartitionsStatus().get(index)), percent, waits, replicas);
-    }
-
-    private static int percent(PartitionBulkLoadState state) {
-        if (state.isSetIngestStatus()) {
-            return state.getIngestStatus() == IngestionStatus.IS_SUCCEED ? 100 : 0;
-        }
-        return state.isSetIsCleanedUp() ? (state.isIsCleanedUp() ? 100 : 0) : state.getDownloadProgress();
+        return new Part(index, Progress.label(load.getPartitionsStatus().get(index)), percent, waits, replicas);
     }
 
     static Map<String, Object> of(BackupItem item) {
-        Map<String, Object> fields = new LinkedHashMap<>();
         boolean running = item.getEndTimeMs() == 0;
-        boolean paused = item.isPaused();
-        String message = item.getMessage() == null ? "" : item.getMessage();
-        fields.put("running", running);
-        boolean failed = item.isIsBackupFailed() && !item.isCanceled();
-        String result = failed ? "failed" : item.isIsBackupFailed() ? "canceled" : "succeeded";
-        fields.put("state", running ? (paused ? "paused" : "writing") : result);
-        fields.put("failed", failed);
-        fields.put("endedMs", item.getEndTimeMs());
-        fields.put("percent", percent(item.getRows(), item.getRowsTotal()));
-        fields.put("rows", item.getRows());
-        fields.put("message", message);
-        fields.put("actions", running ? List.of(paused ? "resume" : "pause", "cancel") : List.of());
-        if (running) {
-            addTransfer(
-                    fields,
-                    item.getBytes(),
-                    0,
-                    item.getBytesPerSecond(),
-                    item.isSetSecondsLeft() ? item.getSecondsLeft() : null);
-        }
         List<Part> parts = new ArrayList<>();
         List<BackupPartition> partitions = item.getPartitions() == null ? List.of() : item.getPartitions();
         for (int index = 0; running && index < partitions.size(); index++) {
             BackupPartition partition = partitions.get(index);
-            boolean done = partition.getState().equals("done");
-            int percent = done ? 100 : percent(partition.getRows(), partition.getRowsTotal());
+            int percent = Progress.percent(partition);
             String waits =
                     partition.getWaitsFor() == null || partition.getWaitsFor().isEmpty()
                             ? partition.getMessage()
@@ -185,21 +122,14 @@ final class WebPageProgress {
             parts.add(
                     new Part(index, partition.getState(), percent, waits == null ? List.of() : List.of(waits), writer));
         }
-        addParts(fields, parts);
+        Map<String, Object> fields = fields(parts);
+        fields.put("endedMs", item.getEndTimeMs());
+        fields.put("rows", item.getRows());
         return fields;
     }
 
-    private static void addTransfer(
-            Map<String, Object> fields, long done, long total, long perSecond, @Nullable Long secondsLeft) {
-        fields.put("bytesDone", done);
-        fields.put("bytesTotal", total);
-        fields.put("bytesPerSecond", perSecond);
-        if (secondsLeft != null) {
-            fields.put("secondsLeft", secondsLeft);
-        }
-    }
-
-    private static void addParts(Map<String, Object> fields, List<Part> parts) {
+    private static Map<String, Object> fields(List<Part> parts) {
+        Map<String, Object> fields = new LinkedHashMap<>();
         List<Part> shown = parts.stream()
                 .sorted(Comparator.comparingInt(Part::percent))
                 .limit(PARTITIONS_MAX)
@@ -213,23 +143,6 @@ final class WebPageProgress {
         fields.put("partitions", shown.stream().map(part -> part.fields(notes)).toList());
         fields.put("notes", notes.shared());
         fields.put("morePartitions", parts.size() - shown.size());
-    }
-
-    private static int percent(long done, long total) {
-        return total <= 0 ? 0 : (int) Math.min(100, 100.0 * done / total);
-    }
-
-    static String label(BulkLoadStatus status) {
-        return switch (status) {
-            case BLS_INVALID -> "none";
-            case BLS_DOWNLOADING -> "downloading";
-            case BLS_DOWNLOADED -> "staged";
-            case BLS_INGESTING -> "publishing";
-            case BLS_SUCCEED -> "succeeded";
-            case BLS_FAILED -> "failed";
-            case BLS_PAUSING -> "pausing";
-            case BLS_PAUSED -> "paused";
-            case BLS_CANCELED -> "canceled";
-        };
+        return fields;
     }
 }

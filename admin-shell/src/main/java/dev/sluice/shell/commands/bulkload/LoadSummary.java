@@ -1,0 +1,136 @@
+package dev.sluice.shell.commands.bulkload;
+
+import dev.sluice.client.AdminClient;
+import dev.sluice.client.ClientException;
+import dev.sluice.client.LoadStatus;
+import dev.sluice.client.StatusQueries;
+import dev.sluice.common.status.AppSummary;
+import dev.sluice.common.status.PastLoad;
+import dev.sluice.common.text.ControlCharacters;
+import dev.sluice.common.text.Launcher;
+import dev.sluice.common.view.CountFormat;
+import dev.sluice.shell.cli.ClusterArguments;
+import dev.sluice.shell.display.DisplayFormats;
+import dev.sluice.shell.display.LoadView;
+import dev.sluice.shell.display.StatusView;
+import dev.sluice.wire.bulkload.BulkLoadStatus;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Tells a person how a load has ended: what its app serves now, and how to undo that. */
+public record LoadSummary(String result, String undo) {
+    /** Returns the lines for a load that has ended. A loss of client writes is a warning instead. */
+    public static List<String> describe(AdminClient admin, LoadStatus end, ZoneId zone, Consumer<String> warning) {
+        String load = "The last load of app '" + end.app() + "' ";
+        List<String> lines = new ArrayList<>();
+        switch (end.status()) {
+            case BLS_SUCCEED -> {
+                LoadSummary summary = of(admin, end.app(), end.loadId(), zone, load + "has succeeded.");
+                lines.add(summary.result);
+                LoadView.reportWrites(
+                        end,
+                        note -> lines.add(
+                                note.contains("found no client writes") ? "" : DisplayFormats.capitalize(note) + "."),
+                        warning);
+                lines.add(summary.undo);
+            }
+            case BLS_INVALID -> lines.add("App '" + end.app() + "' has no running load, and no result of one.");
+            default ->
+                lines.add(load + (end.status() == BulkLoadStatus.BLS_FAILED ? "has failed" : "was canceled")
+                        + ", and the app is unchanged"
+                        + end.reasons().stream()
+                                .findFirst()
+                                .map(reason -> ": " + reason.getText())
+                                .orElse("."));
+        }
+        return lines.stream()
+                .filter(line -> !line.isEmpty())
+                .map(ControlCharacters::escape)
+                .toList();
+    }
+
+    /** @param plain the result if the meta leader cannot tell more, as an earlier release cannot */
+    private static LoadSummary of(AdminClient admin, String name, long loadId, ZoneId zone, String plain) {
+        try {
+            AppSummary app = new StatusQueries(admin)
+                    .query(name).apps().stream().findFirst().orElse(null);
+            // A later load may have changed the app already.
+            return app == null
+                            || app.served() == null
+                            || app.loads().stream()
+                                    .filter(load -> load.state().equals("succeeded"))
+                                    .limit(1)
+                                    .noneMatch(load -> load.id() == loadId)
+                    ? new LoadSummary(plain, "")
+                    : of(admin, app, app.served(), app.findLoad(loadId).orElseThrow(), zone);
+        } catch (ClientException | StatusQueries.NoLeaderException e) {
+            return new LoadSummary(
+                    plain,
+                    "The cluster has not told what the app serves now: 'sluice status " + Launcher.quote(name)
+                            + "' asks again.");
+        }
+    }
+
+    private static LoadSummary of(
+            AdminClient admin, AppSummary app, AppSummary.Served served, PastLoad load, ZoneId zone) {
+        String arguments = " --app " + Launcher.quote(app.name()) + ClusterArguments.naming(admin.metaServers());
+        if (load.mode().equals("merge") || load.mode().equals("behind")) {
+            return new LoadSummary(
+                    app.name() + " now also serves" + describe(load.records(), load.rows(), "", load, zone),
+                    "A merge cannot be undone. A load with --mode replace can.");
+        }
+        if (load.mode().equals("restore")) {
+            return new LoadSummary(
+                    app.name() + " now serves" + describe(load.records(), load.rows(), "", load, zone),
+                    "To undo: sluice drop" + arguments);
+        }
+        PreviousGeneration target = PreviousGeneration.of(admin, app, zone);
+        String change = Optional.ofNullable(target.generation())
+                .flatMap(app::findLoad)
+                .map(before -> change(before.records(), served.records()))
+                .orElse("");
+        PastLoad base = load.mode().equals("rollback") ? served.base() : load;
+        String serves = base == null
+                ? " the rows of " + load.from() + ", which no known load has filled."
+                : describe(
+                        served.records(),
+                        served.rows(),
+                        change + (served.merges() > 0 ? " and " + CountFormat.of(served.merges(), "later merge") : ""),
+                        base,
+                        zone);
+        String undo;
+        if (target.generation() == null) {
+            undo = "A rollback would return to " + target.description() + ".";
+        } else if (isRepeated(admin, app.name(), target.generation())) {
+            undo = "The app served the same export before, so there is nothing to undo.";
+        } else {
+            undo = (target.description().equals(PreviousGeneration.EMPTY) ? "To empty the app again" : "To undo")
+                    + ": sluice rollback_bulk_load" + arguments + target.flags();
+        }
+        return new LoadSummary(app.name() + " now serves" + serves, undo);
+    }
+
+    private static boolean isRepeated(AdminClient admin, String app, long generation) {
+        List<Long> repeated =
+                GenerationsCommand.queryLoads(admin, app, missing -> {}).getRepeatedGenerations();
+        return repeated != null && repeated.contains(generation);
+    }
+
+    private static String describe(
+            @Nullable Long records, @Nullable Long rows, String more, PastLoad load, ZoneId zone) {
+        String count = DisplayFormats.count(records, rows);
+        return " " + (count.isEmpty() ? "the rows" : count) + more + " from " + StatusView.describeInput(load, zone)
+                + ".";
+    }
+
+    private static String change(@Nullable Long before, @Nullable Long now) {
+        return before == null || now == null || before == 0 || before.equals(now)
+                ? ""
+                : String.format(Locale.ROOT, " (%+,.1f %%)", 100.0 * (now - before) / before);
+    }
+}

@@ -1,0 +1,136 @@
+package dev.sluice.shell.display;
+
+import dev.sluice.common.status.Progress;
+import dev.sluice.common.view.CountFormat;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The block that a terminal shows of a running load or app checkpoint: a headline, a line for each server, and what limits the work. */
+public final class WorkView implements Consumer<Progress> {
+    /** The servers report about this often, so asking more often would only burden the meta leader. */
+    public static final long REFRESH_MS = 500;
+
+    private static final int ROWS_MAX = 22;
+    private static final int SERVERS_MAX = 10;
+    private static final int BAR_WIDTH = 20;
+    private static final int STRIP_WIDTH_MAX = 40;
+    private static final int LINES_OF_A_NOTE_MAX = 5;
+
+    private @Nullable Progress progress;
+    private int percent;
+
+    @Override
+    public void accept(Progress next) {
+        // A new meta leader has no reports at first.
+        percent = progress != null && progress.state().equals(next.state())
+                ? Math.max(percent, next.percent())
+                : next.percent();
+        progress = next;
+    }
+
+    /** Draws the last progress, unless the work has ended. */
+    public void showOn(ProgressDisplay display, String app) {
+        display.draw(screen -> lines(app, screen, screen.rows() - 1));
+    }
+
+    /** Returns at most that many lines. */
+    public List<String> lines(String app, Screen screen, int rows) {
+        return progress == null || !progress.running()
+                ? List.of()
+                : lines(app, progress, percent, notes(progress), screen, rows);
+    }
+
+    static List<String> lines(
+            String app, Progress progress, int percent, List<String> sentences, Screen screen, int rows) {
+        int rowsMax = Math.max(1, Math.min(rows, ROWS_MAX));
+        List<String> notes = sentences.stream()
+                .flatMap(note -> screen.wrap("  ", note, LINES_OF_A_NOTE_MAX).stream())
+                .toList();
+        // A few servers are worth more than the last notes.
+        notes = notes.subList(0, Math.min(notes.size(), Math.max(rowsMax / 3, rowsMax - 8)));
+        List<String> servers = servers(
+                progress, screen, Math.min(SERVERS_MAX + 1, rowsMax - notes.size() - (notes.isEmpty() ? 3 : 4)));
+        List<String> lines = new ArrayList<>(List.of(headline(app, progress, percent, screen)));
+        for (List<String> part : List.of(servers, notes)) {
+            if (!part.isEmpty()) {
+                lines.add("");
+                lines.addAll(part);
+            }
+        }
+        return lines.subList(0, Math.min(lines.size(), rowsMax));
+    }
+
+    static String headline(String app, Progress progress, int percent, Screen screen) {
+        String start = screen.cut(app, Math.max(8, screen.columns() / 4)) + "  " + progress.step() + "  ";
+        String end = percent + " %"
+                + (progress.bytesPerSecond() > 0 ? "  " + CountFormat.bytes(progress.bytesPerSecond()) + "/s" : "")
+                + (progress.secondsLeft() == null
+                        ? ""
+                        : "  about " + DisplayFormats.duration(progress.secondsLeft()) + " left");
+        int room = Math.min(BAR_WIDTH, screen.columns() - Screen.width(start) - end.length() - 2);
+        return screen.cut(start + (room < 5 ? "" : screen.bar(percent, room) + "  ") + end);
+    }
+
+    static List<String> notes(Progress progress) {
+        return Stream.concat(
+                        Stream.of(progress.message())
+                                .filter(text -> !text.isEmpty())
+                                .map(DisplayFormats::capitalize),
+                        progress.limits().stream())
+                .toList();
+    }
+
+    /** Lists the slowest servers if not all fit. */
+    private static List<String> servers(Progress progress, Screen screen, int rowsMax) {
+        List<Progress.Server> all = progress.servers();
+        if (all.isEmpty() || rowsMax < Math.min(2, all.size())) {
+            return List.of();
+        }
+        List<Progress.Server> shown = all.stream()
+                .sorted(Comparator.comparingDouble(server -> server.percents().stream()
+                        .mapToInt(each -> each)
+                        .average()
+                        .orElse(0)))
+                .limit(all.size() <= rowsMax ? rowsMax : rowsMax - 1)
+                .sorted(Comparator.comparingInt(all::indexOf))
+                .toList();
+        String finished = switch (progress.state()) {
+            case "publishing" -> "published";
+            case "succeeded", "failed", "canceled" -> "cleaned";
+            default -> progress.step().contains("checkpoint") ? "written" : "staged";
+        };
+        List<String> header = List.of("server", "slots", "waiting", finished, "");
+        int used = screen.table(header, rows(shown, screen, 0)).stream()
+                .mapToInt(Screen::width)
+                .max()
+                .orElse(0);
+        List<String> lines = new ArrayList<>(screen.table(
+                header, rows(shown, screen, Math.min(STRIP_WIDTH_MAX, screen.columns() - used - 2))));
+        if (shown.size() < all.size()) {
+            lines.add(screen.cut("  and " + (all.size() - shown.size()) + " servers that are at least as far"));
+        }
+        return lines;
+    }
+
+    private static List<List<String>> rows(List<Progress.Server> servers, Screen screen, int stripWidth) {
+        return servers.stream()
+                .map(server -> List.of(
+                        server.address(),
+                        server.slots() == null
+                                ? ""
+                                : server.slots().inUse() + " of "
+                                        + server.slots().limit(),
+                        server.slots() == null
+                                ? ""
+                                : Integer.toString(server.slots().waiting()),
+                        Collections.frequency(server.percents(), 100) + " of "
+                                + server.percents().size(),
+                        screen.strip(server.percents(), Math.max(0, stripWidth))))
+                .toList();
+    }
+}

@@ -1,0 +1,30 @@
+package dev.sluice.shell.session;
+
+import dev.sluice.client.AdminClient;
+import dev.sluice.client.ClientException;
+import dev.sluice.client.StatusQueries;
+import dev.sluice.common.status.AppSummary;
+import dev.sluice.common.status.ClusterStatus;
+import dev.sluice.common.text.Spelling;
+import java.util.List;
+
+/** The error for the name of an app that does not exist. */
+public final class MissingApp {
+    private MissingApp() {}
+
+    /** Suggests only apps that the user may list. */
+    public static String describe(AdminClient admin, String name) {
+        String missing = "There is no app '" + name + "'";
+        try {
+            ClusterStatus status = new StatusQueries(admin).query(null);
+            List<String> names = status.apps().stream().map(AppSummary::name).toList();
+            return missing
+                    + (status.metaServers().isEmpty() ? " that you may see. " : ". ")
+                    + Spelling.findSimilar(name, names)
+                            .map(similar -> "Did you mean '" + similar + "'?")
+                            .orElse("'sluice ls' lists the apps.");
+        } catch (ClientException | StatusQueries.NoLeaderException e) {
+            return missing + ".";
+        }
+    }
+}

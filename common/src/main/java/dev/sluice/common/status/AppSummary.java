@@ -1,0 +1,62 @@
+package dev.sluice.common.status;
+
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An app.
+ *
+ * @param state the most serious condition in a few words, or {@code healthy}
+ * @param healthy the number of partitions with all their replicas; the next two count partitions too
+ * @param blocked why requests are refused on purpose, as a sentence with the remedy; null if none is
+ * @param dataAgeSeconds negative if a clock is or was wrong
+ * @param diskBytes of all replicas
+ * @param served null if the meta leader runs an earlier release
+ * @param loads newest first; only the last one, unless this app alone was asked for
+ */
+public record AppSummary(
+        int id,
+        String name,
+        String state,
+        int partitions,
+        int replicas,
+        int healthy,
+        int unwritable,
+        int unreadable,
+        boolean restoreFailed,
+        boolean partlyLoaded,
+        @Nullable String blocked,
+        boolean blocksReads,
+        @Nullable Long dataAgeSeconds,
+        boolean loadOverdue,
+        @Nullable Long diskBytes,
+        @Nullable Long quotaPercent,
+        boolean overQuota,
+        @Nullable Served served,
+        @Nullable Backup lastBackup,
+        List<PastLoad> loads) {
+    /**
+     * What loads have put into the app's current generation. Nothing counts the rows that clients write.
+     *
+     * @param base the oldest known load, which is usually a replace; null if there is none
+     * @param records those of {@code base} that have not expired; null unless it was a table
+     * @param rows likewise
+     * @param merges the number of later loads
+     * @param columns of all these loads; empty unless this app alone was asked for
+     */
+    public record Served(
+            @Nullable PastLoad base,
+            @Nullable Long records,
+            @Nullable Long rows,
+            int merges,
+            boolean hasClientWrites,
+            List<String> columns) {}
+
+    /** The newest app checkpoint that is complete and not known to be corrupt. */
+    public record Backup(long id, long startedMs, String place) {}
+
+    public Optional<PastLoad> findLoad(long loadId) {
+        return loads.stream().filter(load -> load.id() == loadId).findFirst();
+    }
+}

@@ -1,0 +1,87 @@
+package dev.sluice.common.status;
+
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.sluice.common.data.StaleReadsEnv;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The state of a cluster, as far as one user may see it.
+ *
+ * @param health {@code healthy}; {@code restricted} if requests are blocked on purpose; {@code degraded}; or {@code unavailable} if
+ *     a partition cannot be read or written
+ * @param summary the health and what is still available, in sentences
+ * @param cluster as {@code cluster_info} shows it
+ * @param work the running and the last loads and app checkpoints
+ */
+public record ClusterStatus(
+        String health,
+        String summary,
+        List<String> problems,
+        Map<String, String> cluster,
+        List<MetaServer> metaServers,
+        List<ServerStatus> nodes,
+        List<AppSummary> apps,
+        List<Work> work) {
+    public static final String NO_QUORUM = "Writes and loads stop, and only apps with " + StaleReadsEnv.NAME
+            + " can be read. Start the missing meta servers, or see 'Recover from quorum loss' in docs/meta-recovery.md.";
+
+    private static final ObjectMapper JSON = new ObjectMapper()
+            .setDefaultPropertyInclusion(JsonInclude.Include.NON_NULL)
+            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+
+    public record MetaServer(String address, boolean alive, boolean leader, boolean imageFailed) {}
+
+    /**
+     * A load or an app checkpoint.
+     *
+     * @param kind {@code load} or {@code checkpoint}
+     * @param mode as in {@link PastLoad}; {@code checkpoint} for that kind
+     * @param startedMs 0 if unknown
+     * @param from the file set that a load reads, or the place of an app checkpoint
+     * @param input as in {@link PastLoad}; empty for an app checkpoint
+     * @param details see {@link PartitionProgress}
+     */
+    public record Work(
+            String kind,
+            long id,
+            String app,
+            String mode,
+            long startedMs,
+            String from,
+            String input,
+            Progress progress,
+            Map<String, Object> details) {}
+
+    /** True if nothing needs an operator. */
+    @JsonIgnore
+    public boolean isFine() {
+        return health.equals("healthy") || health.equals("restricted");
+    }
+
+    public Optional<Work> findRunning(String app) {
+        return work.stream()
+                .filter(each -> each.app().equals(app) && each.progress().running())
+                .findFirst();
+    }
+
+    public static ClusterStatus parse(String json) {
+        try {
+            return JSON.readValue(json, ClusterStatus.class);
+        } catch (JsonProcessingException e) {
+            throw new IllegalArgumentException(
+                    "the meta leader has sent an unreadable status: " + e.getOriginalMessage(), e);
+        }
+    }
+
+    /** Returns this model, or a part of it, as JSON without the unknown values. */
+    public static JsonNode toJson(Object model) {
+        return JSON.valueToTree(model);
+    }
+}
