@@ -186,7 +186,8 @@ struct Beat {
     22: optional map<string, LinkHealth> links;  // by peer; absent from 0.9.0 and earlier
     30: optional list<string> discardable;  // as "1.0": partitions with a copy that was set aside, and whose delay has passed or whose app may have expired
     40: optional list<i32> slots;            // for downloads: those in use, the limit, and the number of waiters
-    41: optional string refusal;             // why the server refuses client writes, with the remedy
+    41: optional string fullDisk;            // a data directory whose partitions refuse writes for lack of space
+    42: optional bool deniesClients;
 }
 
 // SLUICE_PROBE: a stream whose receiver returns each frame. SLUICE_PROBE_BACK: the meta leader has a follower probe the leader's port.

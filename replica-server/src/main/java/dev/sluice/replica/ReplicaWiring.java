@@ -209,7 +209,8 @@ public record ReplicaWiring(
                 beat -> beat.setRequiresSignatures(
                                 !config.get(LoadSettings.PUBLIC_KEY).isEmpty())
                         .setSlots(world.loads().slots().usage())
-                        .setRefusal(findRefusal(config, world.disks()).orElse(null)),
+                        .setFullDisk(findFullDisk(config, world.disks()).orElse(null))
+                        .setDeniesClients(config.get(ReplicaOptions.DENY_CLIENTS)),
                 world.throttle()::processorsMax);
         Replicas replicas = new Replicas(
                 services,
@@ -317,17 +318,13 @@ public record ReplicaWiring(
         });
     }
 
-    /** Why this server refuses client writes, with the remedy. */
-    private static Optional<String> findRefusal(Config config, DataDirectories disks) {
-        if (config.get(ReplicaOptions.DENY_CLIENTS)) {
-            return Optional.of("it drops all client requests; send it the remote command 'replica.deny-client false'");
-        }
+    private static Optional<String> findFullDisk(Config config, DataDirectories disks) {
         return disks.usable().stream()
-                .filter(disk -> config.get(ReplicaOptions.REJECT_WRITES_WHEN_FULL)
-                        && disks.headroom(disk.path()).isExhausted())
+                .map(DataDirectory::path)
+                .filter(path -> config.get(ReplicaOptions.REJECT_WRITES_WHEN_FULL)
+                        && disks.headroom(path).isExhausted())
                 .findFirst()
-                .map(disk -> disk.path() + " has less than " + disks.availablePercentMin()
-                        + " % free space; free some, or add servers");
+                .map(Path::toString);
     }
 
     private static boolean lacksDirectories(World world) {

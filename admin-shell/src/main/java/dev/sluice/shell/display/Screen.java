@@ -65,7 +65,7 @@ public record Screen(int columns, int rows, boolean isUnicode) {
     }
 
     /** Breaks a text between words. Later lines are indented as far as the prefix reaches, and the last one is cut. */
-    List<String> wrap(String prefix, String given, int linesMax) {
+    public List<String> wrap(String prefix, String given, int linesMax) {
         List<String> lines = new ArrayList<>();
         String rest = ControlCharacters.escape(given);
         int room = Math.max(2, columns - width(prefix));

@@ -23,16 +23,21 @@ public record StatusView(ClusterStatus status, Screen screen, ZoneId zone) {
     private static final int TEXT_LINES_MAX = 3;
 
     /** The rows that a prompt and the lines between the parts take. */
-    private static final int SPARE_ROWS = 6;
+    private static final int SPARE_ROWS = 4;
 
     public List<String> ofCluster() {
         List<String> head = head();
         List<ClusterStatus.Work> running =
                 status.work().stream().filter(work -> work.progress().running()).toList();
-        List<String> work = running.stream()
-                .flatMap(this::describe)
-                .limit(Math.max(1, screen.rows() / 4))
-                .toList();
+        int workRows = Math.max(2, screen.rows() / 4);
+        List<String> work = running.stream().flatMap(this::describe).toList();
+        if (work.size() > workRows) {
+            // The apps' rows show the others.
+            work = running.stream()
+                    .map(each -> describe(each).findFirst().orElseThrow())
+                    .limit(workRows)
+                    .toList();
+        }
         int room = Math.max(4, screen.rows() - SPARE_ROWS - head.size() - work.size() - 2);
         int serverRows = Math.min(
                 status.nodes().size(), Math.max(room / 2, room - status.apps().size()));
@@ -54,7 +59,8 @@ public record StatusView(ClusterStatus status, Screen screen, ZoneId zone) {
                         serverRows,
                         "server",
                         server -> !server.alive()
-                                || server.refusal() != null
+                                || server.fullDisk() != null
+                                || server.deniesClients()
                                 || !server.drain().isEmpty(),
                         StatusView::row));
     }

@@ -122,7 +122,7 @@ public final class WorkView implements Consumer<Progress> {
                 .map(server -> List.of(
                         server.address(),
                         server.slots() == null
-                                ? ""
+                                ? (server.down() ? "down" : "")
                                 : server.slots().inUse() + " of "
                                         + server.slots().limit(),
                         server.slots() == null

@@ -21,7 +21,14 @@ final class LoadLimits {
     private final Map<String, Obstacle> obstacles = new LinkedHashMap<>();
     private final Map<ReasonKind, String> throttles = new EnumMap<>(ReasonKind.class);
 
-    private record Obstacle(String text, Set<String> places) {}
+    private record Obstacle(String text, Set<String> places) {
+        String describe(int servers) {
+            boolean isEverywhere = servers > 1
+                    && places.stream().filter(place -> place.contains(":")).count() == servers
+                    && !text.startsWith("down");
+            return (isEverywhere ? "All servers" : SharedNotes.abbreviate(List.copyOf(places))) + ": " + text;
+        }
+    }
 
     static List<String> of(List<LoadReason> reasons, List<Progress.Server> servers, boolean blocksWrites) {
         LoadLimits limits = new LoadLimits();
@@ -30,7 +37,9 @@ final class LoadLimits {
                 .filter(slots -> slots.waiting() > 0)
                 .toList();
         reasons.stream().filter(LoadReason::isSetPartition).forEach(reason -> limits.add(reason, full));
-        return Stream.concat(Stream.of(Progress.BLOCKED_WRITES).filter(any -> blocksWrites), limits.lines().stream())
+        return Stream.concat(
+                        Stream.of(Progress.BLOCKED_WRITES).filter(any -> blocksWrites),
+                        limits.lines(servers.size()).stream())
                 .toList();
     }
 
@@ -60,9 +69,13 @@ final class LoadLimits {
             case SLOT_QUEUE -> throttles.put(kind, "Limited by " + Slots.OPTION + describeLimit(reason, full));
             case SLOT_BLOCKED -> addObstacle(reason.getNode(), describeBlockedSlot(reason));
             case STORE_FAULT, FILE_UNSEEN ->
-                addObstacle(reason.getNode(), text + ". Check the store and its connection, or cancel the load");
+                addObstacle(
+                        reason.getNode(),
+                        text.replaceFirst("^gets ", "")
+                                + (text.contains("check ") ? "" : ". Check the store, or cancel the load"));
             case DEAD ->
                 addObstacle(reason.getNode(), "down. The load continues once its replicas are back or replaced");
+            case MAY_RETURN -> addObstacle(reason.getNode(), "down, but " + text);
             default -> {
                 if (kind.effect == ReasonKind.Effect.OBSTACLE) {
                     addObstacle(
@@ -116,10 +129,9 @@ final class LoadLimits {
                 .add(place);
     }
 
-    List<String> lines() {
+    List<String> lines(int servers) {
         return Stream.concat(
-                        obstacles.values().stream()
-                                .map(each -> SharedNotes.abbreviate(List.copyOf(each.places())) + ": " + each.text()),
+                        obstacles.values().stream().map(each -> each.describe(servers)),
                         throttles.values().stream().sorted(Comparator.comparing(line -> line.contains(Slots.OPTION))))
                 .toList();
     }

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param state such as {@code downloading}, {@code held} or {@code failed}
  * @param step what happens right now; more exact than the state
+ * @param heldUp the load waits for a server or for its store, and nobody can tell for how long
  * @param message a note about running work, or the cause of a failure
  * @param bytesTotal 0 while nothing is copied, like the rate
  * @param limits what slows or holds up the work, as sentences; the most serious first
@@ -37,6 +38,7 @@ public record Progress(
         String state,
         String step,
         boolean failed,
+        boolean heldUp,
         String message,
         int percent,
         long bytesDone,
@@ -56,13 +58,21 @@ public record Progress(
             ReasonKind.STORE_FAULT,
             ReasonKind.FILE_UNSEEN);
 
+    private static final Set<ReasonKind> OPEN_ENDED = EnumSet.of(
+            ReasonKind.DEAD,
+            ReasonKind.NO_PRIMARY,
+            ReasonKind.TOO_FEW_MEMBERS,
+            ReasonKind.STORE_FAULT,
+            ReasonKind.FILE_UNSEEN);
+
     /**
      * One server's share of the work.
      *
      * @param slots null for an app checkpoint, and if the server does not tell
      * @param percents the progress of each of its replicas in the current step, in the order of their partitions
      */
-    public record Server(String address, @Nullable Slots slots, List<Integer> percents) {}
+    public record Server(
+            String address, boolean down, @Nullable Slots slots, List<Integer> percents) {}
 
     public static Progress of(QueryBulkLoadResponse load) {
         BulkLoadStatus status = load.getAppStatus();
@@ -77,19 +87,21 @@ public record Progress(
                             (server, state) -> percents.computeIfAbsent(Wire.hostPort(server), any -> new ArrayList<>())
                                     .add(percent(state))));
         }
-        List<Server> servers = servers(percents, details.isSetSlots() ? details.getSlots() : Map.of());
+        List<Server> servers = servers(percents, details.isSetSlots() ? details.getSlots() : Map.of(), reasons);
         // Replicas that have not reported yet count as 0.
         long replicas = expectedReplicas(load);
         long sum = percents.values().stream()
                 .flatMap(List::stream)
                 .mapToLong(each -> each)
                 .sum();
+        boolean heldUp = reasons.stream().map(ReasonKind::of).anyMatch(OPEN_ENDED::contains);
         String state = details.isHeld() ? "held" : label(status);
         return new Progress(
                 running,
                 state,
                 running ? step(status, state, reasons, details) : state,
                 status == BulkLoadStatus.BLS_FAILED,
+                heldUp,
                 running
                         ? details.getNote()
                         : reasons.isEmpty() ? "" : reasons.get(0).getText(),
@@ -99,7 +111,7 @@ public record Progress(
                 transfer.getBytesDone(),
                 transfer.getBytesTotal(),
                 transfer.getBytesPerSecond(),
-                transfer.isSetSecondsLeft() ? transfer.getSecondsLeft() : null,
+                transfer.isSetSecondsLeft() && !heldUp ? transfer.getSecondsLeft() : null,
                 // The note of a held load mentions the blocked writes too.
                 running ? LoadLimits.of(reasons, servers, details.isBlocksWrites() && !details.isHeld()) : List.of(),
                 servers,
@@ -158,21 +170,28 @@ public record Progress(
                 state,
                 !running ? state : item.isPaused() ? "checkpoint paused" : "writing a checkpoint",
                 failed,
+                false,
                 Objects.requireNonNullElse(item.getMessage(), ""),
                 Math.min(running ? 99 : 100, percent(item.getRows(), item.getRowsTotal())),
                 item.getBytes(),
                 0,
                 item.getBytesPerSecond(),
                 item.isSetSecondsLeft() ? item.getSecondsLeft() : null,
-                limits.lines(),
-                servers(percents, Map.of()),
+                limits.lines(percents.size()),
+                servers(percents, Map.of(), List.of()),
                 running ? List.of(item.isPaused() ? "resume" : "pause", "cancel") : List.of());
     }
 
-    private static List<Server> servers(Map<HostPort, List<Integer>> percents, Map<String, List<Integer>> slots) {
+    private static List<Server> servers(
+            Map<HostPort, List<Integer>> percents, Map<String, List<Integer>> slots, List<LoadReason> reasons) {
+        List<String> down = reasons.stream()
+                .filter(reason -> ReasonKind.of(reason) == ReasonKind.DEAD)
+                .map(LoadReason::getNode)
+                .toList();
         return percents.entrySet().stream()
                 .map(each -> new Server(
                         each.getKey().toString(),
+                        down.contains(each.getKey().toString()),
                         Slots.of(slots.get(each.getKey().toString())),
                         each.getValue()))
                 .toList();

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param downSinceMs Unix time; null if the server is up, or was down before the meta leader's election
  * @param drain {@code draining}, {@code drained} or empty
  * @param disk null until the server has reported to this meta leader
- * @param refusal why the server refuses client writes; null if it does not
+ * @param fullDisk a data directory whose partitions refuse writes for lack of space
  */
 public record ServerStatus(
         String address,
@@ -23,13 +23,14 @@ public record ServerStatus(
         int secondaries,
         @Nullable Disk disk,
         @Nullable Slots slots,
-        @Nullable String refusal) {
+        @Nullable String fullDisk,
+        boolean deniesClients) {
     /** The sum of the server's data directories. */
     public record Disk(long capacityBytes, int usedPercent) {}
 
     /** A server of which only the liveness is known. */
     public static ServerStatus of(String address, boolean alive) {
-        return new ServerStatus(address, alive, alive ? "up" : "down", null, "", "", 0, 0, null, null, null);
+        return new ServerStatus(address, alive, alive ? "up" : "down", null, "", "", 0, 0, null, null, null, false);
     }
 
     ServerStatus placed(NodePlacement placement, int primaryCount, int secondaryCount) {
@@ -45,6 +46,7 @@ public record ServerStatus(
                 secondaryCount,
                 disk,
                 slots,
-                refusal);
+                fullDisk,
+                deniesClients);
     }
 }

@@ -15,19 +15,17 @@ import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.QueryBulkLoadResponse;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Makes the status of a cluster from its facts. */
 public final class StatusCollector {
     private final StatusSource source;
-    private final Set<String> down = new HashSet<>();
+    private final Map<String, ServerStatus> byAddress = new HashMap<>();
     private final Map<String, Integer> primaries = new HashMap<>();
     private final Map<String, Integer> secondaries = new HashMap<>();
     private final List<ClusterStatus.Work> work = new ArrayList<>();
@@ -42,7 +40,7 @@ public final class StatusCollector {
 
     private ClusterStatus collect() {
         List<ServerStatus> servers = source.servers();
-        servers.stream().filter(server -> !server.alive()).forEach(server -> down.add(server.address()));
+        servers.forEach(server -> byAddress.put(server.address(), server));
         List<AppSummary> apps = source.apps().stream().map(this::describe).toList();
         Map<String, String> cluster = source.cluster();
         StatusVerdict verdict = new StatusVerdict();
@@ -79,13 +77,16 @@ public final class StatusCollector {
         int unwritable = 0;
         int unreadable = 0;
         for (PartitionConfiguration partition : config.getPartitions()) {
-            boolean isRead = countIfAlive(partition.getPrimary(), primaries) == 1 && !config.isRestoreFailed();
-            int live = 1
-                    + partition.getSecondaries().stream()
-                            .mapToInt(member -> countIfAlive(member, secondaries))
-                            .sum();
-            healthy += isRead && live >= app.getMaxReplicaCount() ? 1 : 0;
-            unwritable += !isRead || live < Math.min(source.minReplicaCount(), app.getMaxReplicaCount()) ? 1 : 0;
+            Optional<ServerStatus> primary = count(partition.getPrimary(), primaries);
+            List<ServerStatus> live = new ArrayList<>(primary.stream().toList());
+            partition
+                    .getSecondaries()
+                    .forEach(member -> count(member, secondaries).ifPresent(live::add));
+            boolean isRead = primary.isPresent() && !primary.get().deniesClients() && !config.isRestoreFailed();
+            boolean isWritten = live.size() >= Math.min(source.minReplicaCount(), app.getMaxReplicaCount())
+                    && live.stream().allMatch(server -> server.fullDisk() == null);
+            healthy += isRead && live.size() >= app.getMaxReplicaCount() ? 1 : 0;
+            unwritable += isRead && isWritten ? 0 : 1;
             unreadable += isRead ? 0 : 1;
         }
         List<PastLoad> loads = source.history(app).stream().map(PastLoad::of).toList();
@@ -136,11 +137,12 @@ public final class StatusCollector {
         return partitions == app.getPartitionCount() ? condition : "partly " + condition;
     }
 
-    /** Adds a member to its server's count. Returns 1 if that server is alive, and otherwise 0. */
-    private int countIfAlive(WireAddress member, Map<String, Integer> counts) {
+    /** Adds a member to its server's count, and returns that server unless it is known to be down. */
+    private Optional<ServerStatus> count(WireAddress member, Map<String, Integer> counts) {
         Optional<String> address = Wire.find(member).map(HostPort::toString);
         address.ifPresent(server -> counts.merge(server, 1, Integer::sum));
-        return address.isPresent() && !down.contains(address.get()) ? 1 : 0;
+        return address.map(server -> byAddress.computeIfAbsent(server, unseen -> ServerStatus.of(unseen, true)))
+                .filter(ServerStatus::alive);
     }
 
     private record Block(String state, String sentence) {}

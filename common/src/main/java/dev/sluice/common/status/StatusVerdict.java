@@ -21,7 +21,6 @@ final class StatusVerdict {
     private final List<String> restrictions = new ArrayList<>();
 
     private boolean isUnavailable;
-    private boolean serverRefuses;
 
     void judgeServers(
             Map<String, String> cluster,
@@ -42,12 +41,16 @@ final class StatusVerdict {
         if (!LEVELS_THAT_REPAIR.contains(level)) {
             faults.add("Failures are not repaired at the meta level " + level + ": see set_meta_level");
         }
-        serverRefuses = nodes.stream().anyMatch(server -> server.refusal() != null);
-        addLines(
-                faults,
-                nodes.stream()
-                        .filter(server -> server.refusal() != null)
-                        .map(server -> server.address() + " refuses writes: " + server.refusal()));
+        add(
+                "Full disks, which refuse writes until you free space or add servers",
+                nodes,
+                server -> server.address() + " " + server.fullDisk(),
+                server -> server.fullDisk() != null);
+        add(
+                "Servers that drop all requests until the remote command 'replica.deny-client false'",
+                nodes,
+                ServerStatus::address,
+                ServerStatus::deniesClients);
         addLines(
                 faults,
                 placement.getFaults().stream()
@@ -87,6 +90,11 @@ final class StatusVerdict {
         add("Apps with an overdue load", apps, AppSummary::name, app -> app.loadOverdue() && !isFromTheFuture(app));
         add("Apps that are over their quota", apps, AppSummary::name, AppSummary::overQuota);
         add("Apps with data from the future", apps, AppSummary::name, StatusVerdict::isFromTheFuture);
+        add(
+                "Apps whose load is held up",
+                work,
+                ClusterStatus.Work::app,
+                each -> each.progress().heldUp());
         for (String kind : List.of("load", "checkpoint")) {
             add(
                     "Apps whose last " + kind + " failed",
@@ -157,9 +165,6 @@ final class StatusVerdict {
         if (!unreadable.isEmpty()) {
             return "Reads fail in " + SharedNotes.abbreviate(unreadable) + "."
                     + (unreadable.size() < apps.size() ? " The other apps are readable." : "");
-        }
-        if (serverRefuses) {
-            return "Requests fail in the partitions of a server that refuses them.";
         }
         if (!unwritable.isEmpty()) {
             return "All data is readable, but some writes fail in " + SharedNotes.abbreviate(unwritable) + ".";

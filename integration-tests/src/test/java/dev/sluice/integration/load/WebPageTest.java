@@ -10,6 +10,7 @@ import dev.sluice.wire.bulkload.BulkLoadStatus;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
@@ -28,17 +29,6 @@ final class WebPageTest {
     private static final String MARKUP = "<b id=markup>sets";
 
     private static final String PICTURES = System.getProperty("sluice.screenshots", "");
-    private static final String LINES_OF_A_NAME_BESIDE_A_LONG_RESULT = """
-            (() => {
-              const shown = document.querySelector('#ended tbody tr');
-              const row = shown.parentNode.appendChild(shown.cloneNode(true));
-              row.cells[3].textContent = 'failed '.repeat(50);
-              const name = document.createRange();
-              name.selectNodeContents(row.cells[0]);
-              const lines = new Set([...name.getClientRects()].map(box => box.top)).size;
-              row.remove();
-              return lines;
-            })()""";
     private static final int TAB = 9;
     private static final int ENTER = 13;
     private static final int ESCAPE = 27;
@@ -78,17 +68,18 @@ final class WebPageTest {
         cluster.buildSet("orders", 2, 100, "v");
         cluster.servers().forEach(server -> cluster.command(server, LoadCluster.DOWNLOADING_COUNT, "0"));
         cluster.start("orders");
-        awaitText("#running", "waiting for a download slot");
-        awaitValue("replicas", "document.querySelectorAll('#running .replicas progress').length", "6");
-        assertThat(text("#running")).contains("orders: load", "Partition 1: downloading", MARKUP);
+        awaitText("#running", "All servers: no download can start");
+        awaitValue("replicas", "document.querySelectorAll('#running .strip i').length", "6");
+        awaitText("#nodes", "0 of 0, 2 waiting");
+        assertThat(text("#running")).contains("orders: merge", "0 of 2 done", MARKUP);
         assertThat(browser.evaluate("document.getElementById('markup')")).isEqualTo("null");
         cluster.create("events", 16);
         cluster.buildSet("events", 16, 100, "v");
         cluster.start("events");
-        awaitText("#running", "16 partitions (0-15)");
+        awaitText("#running", "0 of 16 done");
         awaitValue(
                 "one note for each load",
-                "document.querySelector('#running').textContent.split('waiting for a download slot').length - 1",
+                "document.querySelector('#running').textContent.split('no download can start').length - 1",
                 "2");
         saveScreenshot("wide");
         browser.show(360, 740, false);
@@ -96,7 +87,7 @@ final class WebPageTest {
         assertThat(browser.evaluate("document.documentElement.scrollWidth")).isEqualTo("360");
         browser.show(1100, 900, false);
         cluster.control("events", BulkLoadControlType.BLC_CANCEL);
-        awaitText("#ended", "canceled");
+        awaitText("#apps", "merge canceled");
 
         tabTo("pause the load of orders");
         browser.press("Enter", ENTER);
@@ -104,7 +95,7 @@ final class WebPageTest {
         awaitText("#told", "Done: pause the load of orders.");
 
         click("[aria-label='resume the load of orders']");
-        awaitText("#running", "downloading, 0%");
+        awaitText("#running", "waiting, 0%");
         click("[aria-label='cancel the load of orders']");
         browser.press("Escape", ESCAPE);
         await().until(() ->
@@ -115,9 +106,17 @@ final class WebPageTest {
         cluster.awaitEnd("orders", BulkLoadStatus.BLS_CANCELED);
         String id = Long.toString(
                 cluster.client().admin().loadHistory("orders").get(0).loadId());
-        awaitText("#ended", id);
         awaitText("#idle", "No load or checkpoint is in progress.");
-        assertThat(browser.evaluate(LINES_OF_A_NAME_BESIDE_A_LONG_RESULT)).isEqualTo("1");
+
+        browser.evaluate("document.querySelector('#slots').value = 3");
+        click("#limit button");
+        awaitText("#nodes", "0 of 3");
+        awaitText("#health", "is healthy");
+        cluster.client().admin().setAppEnvs("orders", Map.of("replica.deny_client_request", "reconfig*write"));
+        awaitText("#apps", "writes blocked");
+        assertThat(text("header")).doesNotContain("healthy");
+        cluster.client().admin().deleteAppEnvs("orders", List.of("replica.deny_client_request"));
+        awaitText("#health", "is healthy");
 
         browser.show(360, 740, true);
         click("#apps summary");
@@ -146,6 +145,18 @@ final class WebPageTest {
         assertThat(browser.pageErrors())
                 .filteredOn(complaint -> !complaint.contains("ERR_CONNECTION_REFUSED"))
                 .isEmpty();
+    }
+
+    @Test
+    void theRateIsPlottedAndADeadServerHasItsTime() throws Exception {
+        cluster.create("orders", 2);
+        cluster.buildSet("orders", 2, 100_000, "v");
+        cluster.limitBytesPerSecond(2_000);
+        cluster.start("orders");
+        awaitText("#running figure:not([hidden])", "Rate in the last");
+        cluster.onebox().stopReplicaServer(2);
+        awaitText("#nodes", ", since ");
+        assertThat(browser.pageErrors()).isEmpty();
     }
 
     private void tabTo(String label) throws Exception {

@@ -17,7 +17,9 @@ import dev.sluice.client.LoadSource;
 import dev.sluice.client.LoadStatus;
 import dev.sluice.client.Row;
 import dev.sluice.client.ScanOptions;
+import dev.sluice.client.StatusQueries;
 import dev.sluice.common.data.StaleReadsEnv;
+import dev.sluice.common.status.AppSummary;
 import dev.sluice.dist.demo.ReplicaDigests;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.integration.BatchReads;
@@ -784,6 +786,18 @@ final class Sequence {
                 .extracting(LoadHistoryEntry::status)
                 .isEqualTo(history);
         verifyGenerations();
+        verifyStatus(found.size());
+    }
+
+    /** The status may count rows without a reservation only if the app has exactly those. */
+    private void verifyStatus(long rows) {
+        eventually().untilAsserted(() -> {
+            AppSummary.Served served = Objects.requireNonNull(
+                    new StatusQueries(admin).query(app).apps().get(0).served());
+            if (served.rows() != null && served.merges() == 0 && !served.hasClientWrites()) {
+                assertThat(served.rows()).as("the rows in %s", served).isEqualTo(rows);
+            }
+        });
     }
 
     /** Waits for retention, so that the next step does not depend on timing. */

@@ -124,6 +124,8 @@ final class UpgradeTest {
         await().atMost(PATIENCE).until(this::writtenFormat, format -> format == release.format());
         int appId = create(APP, Map.of());
         admin.startBulkLoad(buildFileSet(APP, LoadMode.MERGE, ROWS));
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(status()).contains("runs an earlier release", APP + "  downloading"));
         if (hasImages) {
             writeImage(layout.metaServers().get(0), 1);
         }
@@ -138,6 +140,7 @@ final class UpgradeTest {
             }
             if (raisesFormat) {
                 await().atMost(PATIENCE).until(this::format, format -> format.contains("raise_format"));
+                assertThat(status()).contains("An upgrade is unfinished");
             }
 
             if (Effort.isSoak() || release == Release.newest()) {
@@ -163,6 +166,10 @@ final class UpgradeTest {
             assertThat(Files.readString(layout.directory().resolve("replica-1.log")))
                     .contains("node.json: format version " + FormatVersions.NEWEST);
         }
+    }
+
+    private String status() {
+        return new OpenShell(client).run("", "status").output();
     }
 
     private void downgradeTwoServersForAWhile(Release release) throws Exception {

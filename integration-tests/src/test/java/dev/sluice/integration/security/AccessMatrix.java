@@ -174,6 +174,7 @@ final class AccessMatrix {
             of(ADMINISTRATORS, "release_epoch $APP $EPOCH").before("mark_epoch $APP; keep_epoch $APP $EPOCH"),
             // Cluster and servers
             of(EVERYONE, "cluster_info"),
+            of(EVERYONE, "status"),
             of(OBSERVERS, "nodes"),
             of(SUPER_USERS, "get_meta_level"),
             of(SUPER_USERS, "set_meta_level lively").after("set_meta_level steady"),
@@ -239,6 +240,7 @@ final class AccessMatrix {
             of(OBSERVERS, "/ui/page.css"),
             of(OBSERVERS, "/ui/page.js"),
             of(OBSERVERS, "/ui/state"),
+            of(SUPER_USERS, "/ui/act {'kind':'limit','action':'set','value':5}"),
             of(VIEWERS, "/ui/loads?name=$APP"),
             of(PAGE_ACTORS, "/ui/act {'app':'$APP','kind':'load','action':'cancel'}")
                     .before(HELD_LOAD));

@@ -80,6 +80,19 @@ class AccessMatrixTest {
                 .containsExactlyInAnyOrderElementsOf(routesOf(cluster.replica()));
     }
 
+    @Test
+    void theStatusShowsOnlyWhatItsUserMaySee() {
+        assertThat(cluster.shell("oscar").run("", "status --json").output())
+                .contains(cluster.replica().toString(), '"' + OWN + '"', '"' + OTHER + '"');
+        assertThat(cluster.shell("ben").run("", "status --json").output())
+                .contains('"' + OWN + '"')
+                .doesNotContain(cluster.replica().toString(), '"' + OTHER + '"');
+        assertThat(cluster.run("ben", "", "status " + OWN)).contains("rollback to  an empty app");
+        assertThat(cluster.fail("ben", "", "status " + OTHER))
+                .contains("There is no app '" + OTHER + "' that you may see");
+        assertThat(cluster.run("eve", "", "status")).contains("you may not see").doesNotContain(OWN);
+    }
+
     private static List<String> namesOf(List<Entry> entries) {
         return entries.stream()
                 .map(entry -> entry.request().split("[ ?]", 2)[0])

@@ -3,8 +3,11 @@ package dev.sluice.integration.simulation;
 import static dev.sluice.integration.simulation.Operator.ok;
 
 import dev.sluice.common.HostPort;
+import dev.sluice.common.rpc.AdminRpcs;
 import dev.sluice.wire.admin.ConfigType;
 import dev.sluice.wire.admin.MetaFunctionLevel;
+import dev.sluice.wire.admin.QueryStatusRequest;
+import dev.sluice.wire.admin.QueryStatusResponse;
 import dev.sluice.wire.bulkload.BulkLoadControlType;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.util.List;
@@ -44,6 +47,7 @@ enum AdminOperation {
     CANCEL_LOAD,
     FORCE_CANCEL_LOAD,
     CLEAR_LOAD,
+    SHOW_STATUS,
     PUBLISH_LOAD,
     START_CHECKPOINT,
     PAUSE_CHECKPOINT,
@@ -153,6 +157,9 @@ enum AdminOperation {
             case CANCEL_LOAD -> operator.control(BulkLoadControlType.BLC_CANCEL);
             case FORCE_CANCEL_LOAD -> operator.control(BulkLoadControlType.BLC_FORCE_CANCEL);
             case CLEAR_LOAD -> operator.clearLoad();
+            case SHOW_STATUS ->
+                operator.scenario.ask(
+                        AdminRpcs.QUERY_STATUS, new QueryStatusRequest().setAppName(name), QueryStatusResponse::getErr);
             case PUBLISH_LOAD -> operator.publish(name);
             case START_CHECKPOINT -> operator.startCheckpoint();
             case PAUSE_CHECKPOINT -> operator.pauseCheckpoint(false);

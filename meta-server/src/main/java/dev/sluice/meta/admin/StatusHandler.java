@@ -150,7 +150,8 @@ public record StatusHandler(
                                     Math.round(100 - 100.0 * space.availableBytes() / space.capacityBytes()))
                             : null,
                     Slots.of(beat.getSlots()),
-                    beat.getRefusal());
+                    beat.getFullDisk(),
+                    beat.isDeniesClients());
         }
 
         @Override

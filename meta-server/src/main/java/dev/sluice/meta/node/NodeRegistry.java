@@ -45,7 +45,6 @@ import dev.sluice.wire.internal.ReplicaOnDisk;
 import dev.sluice.wire.internal.ReplicaReport;
 import dev.sluice.wire.internal.ReplicaRole;
 import dev.sluice.wire.internal.SetAsideCopy;
-import io.micrometer.core.instrument.Timer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

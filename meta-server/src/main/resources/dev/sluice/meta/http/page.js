@@ -112,7 +112,7 @@ function plot(figure, samples, work) {
 function fillServer(item, server) {
   const [address, use, count, strip] = item.children;
   text(address, server.address);
-  text(use, server.slots ? "slots: " + slots(server) : "");
+  text(use, server.down ? "down" : server.slots ? "slots: " + slots(server) : "");
   text(count, server.percents.filter(percent => percent === 100).length + " of " + server.percents.length + " done");
   strip.classList.toggle("dense", server.percents.length > 64);
   list(strip, server.percents.entries(), ([at]) => at, () => make("i"), (cell, [, percent]) => cell.style.setProperty("--done", percent + "%"));
@@ -277,7 +277,8 @@ function render(state) {
   $("#idle").hidden = running.length > 0;
   list($("#running"), running, key, newCard, fillCard);
   $("#apps .none").hidden = state.apps.length > 0;
-  list($("#apps .list"), state.apps, app => app.id, newApp, (details, app) => fillApp(details, app, state.work));
+  const apps = [...state.apps].sort((a, b) => (a.state === "healthy") - (b.state === "healthy"));
+  list($("#apps .list"), apps, app => app.id, newApp, (details, app) => fillApp(details, app, state.work));
   open.forEach(expand);
   list($("#nodes tbody"), state.nodes, node => node.address, () => row(["Address", "State", "Disk", "Download slots", "Rack", "Primaries", "Secondaries"]),
     (tr, node) => fill(tr, [[node.address, "address"],

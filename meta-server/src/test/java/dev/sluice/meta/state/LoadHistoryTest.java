@@ -49,6 +49,16 @@ final class LoadHistoryTest {
     }
 
     @Test
+    void theInputIsBoundedAndStoredOnlyInItsFormat() {
+        LoadOrigin plain = new LoadOrigin("ada", 2, 1, false).withCheckpointEnd(1);
+        LoadOrigin origin = plain.withInput("x".repeat(5_000));
+
+        assertThat(origin.input()).hasSize(512);
+        assertThat(origin.inFormat(15)).isEqualTo(origin);
+        assertThat(origin.inFormat(14)).isEqualTo(plain);
+    }
+
+    @Test
     void theWritesOfACheckpointAreRememberedLongerThanItsLoad() {
         replay(new ClusterRecord.FormatRaised(FormatFeature.CHECKPOINT_ENDS.since()));
         lastId = 100_000;

@@ -12,6 +12,7 @@ import dev.sluice.common.view.CountFormat;
 import dev.sluice.shell.cli.ClusterArguments;
 import dev.sluice.shell.display.DisplayFormats;
 import dev.sluice.shell.display.LoadView;
+import dev.sluice.shell.display.Screen;
 import dev.sluice.shell.display.StatusView;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import java.time.ZoneId;
@@ -31,7 +32,7 @@ public record LoadSummary(String result, String undo) {
         switch (end.status()) {
             case BLS_SUCCEED -> {
                 LoadSummary summary = of(admin, end.app(), end.loadId(), zone, load + "has succeeded.");
-                lines.add(summary.result);
+                lines.addAll(Screen.current().wrap("", summary.result, Integer.MAX_VALUE));
                 LoadView.reportWrites(
                         end,
                         note -> lines.add(
@@ -81,7 +82,7 @@ public record LoadSummary(String result, String undo) {
         String arguments = " --app " + Launcher.quote(app.name()) + ClusterArguments.naming(admin.metaServers());
         if (load.mode().equals("merge") || load.mode().equals("behind")) {
             return new LoadSummary(
-                    app.name() + " now also serves" + describe(load.records(), load.rows(), "", load, zone),
+                    "Merged" + describe(load.records(), load.rows(), " into " + app.name(), load, zone),
                     "A merge cannot be undone. A load with --mode replace can.");
         }
         if (load.mode().equals("restore")) {

@@ -124,6 +124,12 @@ final class StatusCommand extends SessionCommand {
                 screen -> new StatusView(status, screen, session.zone()).ofApp(found, target.description()));
     }
 
+    private static String causeOf(ClientException failure, HostPort server) {
+        return String.valueOf(failure.getMessage())
+                .replaceAll("ERR_\\w+: |" + StatusQueries.PROBE + ": |" + Pattern.quote(server + ": "), "")
+                .replaceFirst("\\w+\\(\\.\\.\\) failed.*?: ([^:]+).*", "$1");
+    }
+
     private static Shown outage(Map<HostPort, Optional<ClientException>> servers) {
         boolean isAnyUp = servers.containsValue(Optional.<ClientException>empty());
         String summary = isAnyUp
@@ -131,12 +137,7 @@ final class StatusCommand extends SessionCommand {
                 : "No meta server answers. Start the cluster, or name its meta servers with --meta or SLUICE_META.";
         List<String> details = servers.entrySet().stream()
                 .map(server -> server.getValue()
-                        .map(failure -> server.getKey() + " does not answer: "
-                                + String.valueOf(failure.getMessage())
-                                        .replaceAll(
-                                                "ERR_\\w+: |" + StatusQueries.PROBE + ": |"
-                                                        + Pattern.quote(server.getKey() + ": "),
-                                                ""))
+                        .map(failure -> server.getKey() + ": " + causeOf(failure, server.getKey()))
                         .orElse(server.getKey() + " is up, but knows no leader that answers"))
                 .toList();
         ClusterStatus status = new ClusterStatus(

@@ -262,7 +262,7 @@ public final class LoadQuery {
     }
 
     /** Sums the download progress. Learners are included because a load may wait for them. */
-    private static Optional<LoadTransfer> transfer(AppLoad load, LoadReports reports) {
+    private Optional<LoadTransfer> transfer(AppLoad load, LoadReports reports) {
         long done = 0;
         long perSecond = 0;
         long total = 0;
@@ -286,7 +286,8 @@ public final class LoadQuery {
                 }
                 unchecked += copies && report.bytesDone() >= bytes ? bytes : 0;
                 lacksCpu |= ReasonKind.of(report.reason()) == ReasonKind.CPU_BUDGET;
-                if (copies || report.phase() == MemberPhase.WAITING) {
+                // The last report of a dead server stays.
+                if ((copies || report.phase() == MemberPhase.WAITING) && live.test(replica.getKey())) {
                     perSecond += report.bytesPerSecond();
                     leftByNode.merge(replica.getKey(), bytes - report.bytesDone(), Long::sum);
                     rateByNode.merge(replica.getKey(), report.bytesPerSecond(), Long::sum);

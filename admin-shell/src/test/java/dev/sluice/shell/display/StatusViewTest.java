@@ -1,0 +1,185 @@
+package dev.sluice.shell.display;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.common.data.DenyEnv;
+import dev.sluice.common.data.RestoreEnvs;
+import dev.sluice.common.security.AppLimits;
+import dev.sluice.common.status.ClusterStatus;
+import dev.sluice.common.view.ReasonKind;
+import dev.sluice.wire.admin.NodeFault;
+import dev.sluice.wire.bulkload.BulkLoadStatus;
+import dev.sluice.wire.bulkload.LoadDetails;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+class StatusViewTest {
+    private static final Screen USUAL = new Screen(80, 24, true);
+
+    private final FakeCluster cluster = new FakeCluster(3);
+
+    @Test
+    void aDegradedClusterSaysWhatIsStillAvailable() {
+        cluster.stop(2);
+
+        assertThat(String.join("\n", view(USUAL).ofCluster())).isEqualTo("""
+                Cluster shop is degraded. All data is readable and writable.
+                  - Replica servers that are down: 10.0.0.3:34801 for 12 min
+                  - Apps that are not healthy: users
+                'sluice doctor' checks every server, and names the remedies.
+
+                  app    state           records  size     data age  last load
+                  users  lacks replicas  40.1 M   3.3 GiB  7 h       replace, 4:12
+
+                  server          state            disk             download slots
+                  10.0.0.1:34801  up               41 % of 2.0 TiB  0 of 2
+                  10.0.0.2:34801  up               41 % of 2.0 TiB  0 of 2
+                  10.0.0.3:34801  down for 12 min""");
+    }
+
+    @Test
+    void anAppShowsItsInputAndKeepsUsersTextsAsText() {
+        cluster.columns = List.of("city", "\u001b[31m<b>");
+        cluster.input = "/exports/a\nb";
+
+        assertThat(String.join("\n", view(USUAL).ofApp(cluster.status().apps().get(0), "an empty app")))
+                .isEqualTo("""
+                Cluster shop is healthy. All data is readable and writable.
+
+                  app          users: healthy, 1 of 1 partition with 3 replicas
+                  records      40,112,090 records
+                  columns      city, \\x1B[31m<b>
+                  size         3.3 GiB on all replicas
+                  data age     7 h
+                  input        /exports/a\\nb, as of 2027-01-04 02:00 UTC
+                  last load    replace at 2027-01-04 03:00 UTC, succeeded after 4:12
+                  rollback to  an empty app
+                  last backup  2027-01-04 02:00 UTC, in s3:backups""");
+    }
+
+    @Test
+    void aLargeClusterFitsTheScreenWithItsProblemsAndAPipeGetsEverything() {
+        IntStream.range(3, 100).forEach(i -> cluster.servers.add(FakeCluster.server(i, null, false)));
+        IntStream.range(0, 50).forEach(i -> cluster.addApp("app" + i));
+        cluster.addApp("late").setOverdue("overdue");
+        cluster.stop(90);
+        cluster.load = FakeCluster.downloading(512, 100, (partition, server) -> 50);
+
+        List<String> lines = view(USUAL).ofCluster();
+
+        assertThat(lines).hasSizeLessThan(24).allMatch(line -> Screen.width(line) <= 80);
+        assertThat(String.join("\n", lines))
+                .contains(
+                        "10.0.0.91:34801  down", "  late  ", "users  downloading", "healthy apps;", "healthy servers;");
+        assertThat(String.join("\n", view(Screen.UNLIMITED).ofCluster()))
+                .contains("app49", "10.0.0.100:34801")
+                .doesNotContain("| less");
+    }
+
+    static Stream<Arguments> problems() {
+        return Stream.of(
+                problem(
+                        "restricted",
+                        "Redis writes",
+                        it -> it.load.setIsBulkLoading(true).setDetails(new LoadDetails().setBlocksWrites(true)),
+                        "some writes fail in users"),
+                problem(
+                        "restricted",
+                        "denies writes",
+                        it -> it.apps.get(0).getEnvs().put(DenyEnv.NAME, "timeout*write"),
+                        "some writes fail in users"),
+                problem(
+                        "restricted",
+                        "denies reads",
+                        it -> it.apps.get(0).getEnvs().put(DenyEnv.NAME, "timeout*read"),
+                        "Reads fail in users"),
+                problem(
+                        "restricted",
+                        "until its restore",
+                        it -> it.apps.get(0).setEnvs(RestoreEnvs.CLOSED),
+                        "Reads fail in users"),
+                problem(
+                        "degraded",
+                        "over their quota",
+                        it -> it.apps.get(0).setQuotaUsedBytes(2).getEnvs().put(AppLimits.QUOTA, "1"),
+                        "some writes fail in users"),
+                problem(
+                        "unavailable",
+                        "10.0.0.2:34801 /data",
+                        it -> it.servers.set(1, FakeCluster.server(1, "/data", false)),
+                        "some writes fail in users"),
+                problem(
+                        "unavailable",
+                        "drop all requests",
+                        it -> it.servers.set(0, FakeCluster.server(0, null, true)),
+                        "Reads fail in users"),
+                problem("unavailable", "not healthy: users", it -> it.stop(0), "Reads fail in users"),
+                problem("degraded", "lack loaded rows", it -> it.apps.get(0).setPartlyLoaded(true), ""),
+                problem("degraded", "overdue load: users", it -> it.apps.get(0).setOverdue("overdue"), ""),
+                problem(
+                        "degraded",
+                        "last load failed: users",
+                        it -> it.load.setAppStatus(BulkLoadStatus.BLS_FAILED),
+                        ""),
+                problem(
+                        "degraded",
+                        "held up: users",
+                        it -> it.load
+                                .setIsBulkLoading(true)
+                                .addToReasons(FakeCluster.reason(ReasonKind.STORE_FAULT, 0, "gets no answer")),
+                        ""),
+                problem("degraded", "meta level freezed", it -> it.cluster.put("meta_function_level", "freezed"), ""),
+                problem("degraded", "no replica servers", it -> it.servers.clear(), ""),
+                problem(
+                        "degraded",
+                        "Meta servers that are down: db2",
+                        it -> it.metaServers.add(new ClusterStatus.MetaServer("db2", false, false, false)),
+                        ""),
+                problem(
+                        "degraded",
+                        "meta images: db2",
+                        it -> it.metaServers.add(new ClusterStatus.MetaServer("db2", true, false, true)),
+                        ""),
+                problem(
+                        "degraded",
+                        "db1 /data is hung",
+                        it -> it.placement.addToFaults(new NodeFault("db1", "/data", "hung", "for 9 s")),
+                        ""));
+    }
+
+    private static Arguments problem(String health, String problem, Consumer<FakeCluster> cause, String availability) {
+        return Arguments.of(health, problem, cause, availability);
+    }
+
+    @ParameterizedTest(name = "{1}")
+    @MethodSource("problems")
+    void nothingIsHealthyWithAProblem(String health, String problem, Consumer<FakeCluster> cause, String availability) {
+        cause.accept(cluster);
+        ClusterStatus status = cluster.status();
+
+        assertThat(status.health()).isEqualTo(health);
+        assertThat(status.problems()).anyMatch(line -> line.contains(problem));
+        assertThat(status.summary()).contains(availability).doesNotContain("healthy");
+    }
+
+    @Test
+    void aUserWhoMayNotSeeServersLearnsOnlyTheirEffect() {
+        cluster.isObserver = false;
+        cluster.servers.set(1, FakeCluster.server(1, "/data", false));
+
+        assertThat(ClusterStatus.toJson(cluster.status()).toString())
+                .contains("Your part of cluster shop is partly unavailable")
+                .doesNotContain("10.0.0.", "/data", "db1");
+    }
+
+    private StatusView view(Screen screen) {
+        return new StatusView(cluster.status(), screen, ZoneOffset.UTC);
+    }
+}

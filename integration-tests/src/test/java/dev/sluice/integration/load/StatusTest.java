@@ -1,0 +1,227 @@
+package dev.sluice.integration.load;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.sluice.client.ClientOptions;
+import dev.sluice.client.LoadConditions;
+import dev.sluice.client.OperationTracker;
+import dev.sluice.client.SluiceClient;
+import dev.sluice.common.command.JsonText;
+import dev.sluice.common.status.Slots;
+import dev.sluice.common.text.Launcher;
+import dev.sluice.dist.Sluice;
+import dev.sluice.dist.onebox.Onebox;
+import dev.sluice.dist.onebox.OneboxLayout;
+import dev.sluice.dist.onebox.OneboxProcesses;
+import dev.sluice.dist.onebox.Readiness;
+import dev.sluice.shell.OpenShell;
+import dev.sluice.wire.bulkload.BulkLoadStatus;
+import dev.sluice.wire.bulkload.ExportCheck;
+import dev.sluice.wire.bulkload.LoadMode;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a person at a terminal sees of loads, and that a pipe gets what it got from earlier releases. */
+@Tag("long")
+@Timeout(180)
+final class StatusTest {
+    @TempDir
+    private static Path directory;
+
+    private static LoadCluster cluster;
+
+    @BeforeAll
+    static void start() throws IOException {
+        cluster = new LoadCluster(directory);
+    }
+
+    @AfterAll
+    static void stop() {
+        cluster.close();
+    }
+
+    @Test
+    void aLoadEndsWithWhatIsServedAndACommandThatUndoesIt() throws Exception {
+        Path monday = table("monday\u001b[31m.csv", 100);
+        assertThat(loadInPipe(monday, "--app=users", "--mode=replace")).isEqualTo("loaded 200 rows into app 'users'\n");
+        Path tuesday = table("tuesday.csv", 110);
+        Path link = Files.createSymbolicLink(directory.resolve("latest.csv"), tuesday);
+
+        String screen = loadInTerminal(link, "--app=users", "--mode=replace");
+
+        assertThat(screen)
+                .contains(
+                        "Redis writes and entity deletes fail while this load runs",
+                        "users now serves 110 records (+10.0 %) from " + tuesday)
+                .doesNotContain("BLS_");
+        assertThat(terminal("status users"))
+                .contains(
+                        "110 records",
+                        "age, city",
+                        "input " + tuesday,
+                        "rollback to 100 records from",
+                        "monday\\x1B[31m.csv");
+        assertThat(terminal("load_history --app users")).contains("110 records", "from " + tuesday);
+        assertThat(pipe("load_history --app users; load_history --app users --json"))
+                .contains("BLS_SUCCEED", "sluice-load")
+                .doesNotContain("tuesday");
+        String undo = screen.replaceFirst(".*To undo: sluice (.*) --meta \\S+( --\\S+).*", "$1$2");
+        assertThat(terminal(undo + " --watch")).contains("users now serves 100 records (-9.1 %) from");
+
+        loadInPipe(table("few.csv", 3), "--app=users");
+        cluster.put("users", "key", "value");
+        await().untilAsserted(() -> assertThat(terminal("status users"))
+                .contains("100 records loaded, plus 1 later merge and client writes"));
+        assertThat(terminal("status")).containsPattern("users healthy 100\\+ ");
+        assertThat(terminal("status user")).contains("Did you mean 'users'?");
+    }
+
+    @Test
+    void aRunningLoadShowsSlotsAndBlockedWritesButAPipeKeepsItsWords() throws Exception {
+        cluster.create("orders", 4);
+        cluster.buildSet("orders", 4, 100, "v");
+        pipe("set_cluster_option " + Slots.OPTION + " 0");
+        cluster.start("orders", LoadMode.REPLACE);
+
+        await().untilAsserted(() -> assertThat(terminal("status"))
+                .contains("orders writes blocked", "0 of 0, 4 waiting", "All servers: no download can start"));
+        assertThat(pipe("pause_bulk_load --app orders")).endsWith("pause bulk load succeed\n");
+        cluster.awaitStatus("orders", status -> status.status() == BulkLoadStatus.BLS_PAUSED);
+        assertThat(pipe("restart_bulk_load --app orders")).isEqualTo("restart bulk load succeed\n");
+        pipe("unset_cluster_option " + Slots.OPTION);
+        cluster.awaitEnd("orders", BulkLoadStatus.BLS_SUCCEED);
+
+        assertThat(pipe("query_bulk_load_status --app orders --watch"))
+                .isEqualTo("orders BLS_SUCCEED\nthe load found no client writes to keep\n");
+        await().untilAsserted(() -> assertThat(JsonText.mapper()
+                        .readTree(new OpenShell(cluster.client())
+                                .run("", "status orders --json")
+                                .output())
+                        .path("health")
+                        .asText())
+                .isEqualTo("healthy"));
+    }
+
+    @Test
+    void aCredentialInAnInputIsNotRecorded() throws Exception {
+        cluster.create("signed", 1);
+        cluster.buildSet("signed", 1, 1, "v");
+        new OperationTracker(cluster.client().admin())
+                .start(
+                        cluster.source("signed", LoadMode.MERGE),
+                        LoadConditions.none(),
+                        new ExportCheck().setInput("s3://ada:hunter2@bucket/users?X-Amz-Signature=hunter2"));
+        cluster.awaitEnd("signed", BulkLoadStatus.BLS_SUCCEED);
+
+        assertThat(terminal("load_history --app signed"))
+                .contains("bucket/users")
+                .doesNotContain("hunter2");
+    }
+
+    @Test
+    void withoutAQuorumTheStatusNamesTheServersThatAnswer(@TempDir Path own) throws Exception {
+        OneboxLayout layout = OneboxLayout.onFreePorts(own, 3, 1);
+        try (Onebox onebox = Onebox.start(layout);
+                SluiceClient client = SluiceClient.connect(layout.metaServers(), ClientOptions.DEFAULTS)) {
+            Readiness.await(client, 1, 60_000);
+            onebox.stopMetaServer(1);
+            onebox.stopMetaServer(2);
+
+            await().untilAsserted(() -> assertThat(new OpenShell(client).run("", "status"))
+                    .returns(1, OpenShell.Result::code)
+                    .extracting(OpenShell.Result::output)
+                    .asString()
+                    .contains(
+                            "no meta quorum",
+                            layout.metaServers().get(0) + " is up",
+                            layout.metaServers().get(2) + ": ")
+                    .doesNotContain("ERR_"));
+        }
+    }
+
+    private static Path table(String name, int records) throws IOException {
+        return Files.writeString(
+                directory.resolve(name),
+                IntStream.range(0, records)
+                        .mapToObj(id -> id + ",Oslo,36")
+                        .collect(Collectors.joining("\n", "id,city,age\n", "\n")));
+    }
+
+    private static List<String> load(Path input, String... options) {
+        return Stream.concat(
+                        Stream.of(
+                                "load",
+                                input.toString(),
+                                "--meta=" + cluster.metaServer(),
+                                "--root=" + directory.resolve("sets"),
+                                "--hash-key=id",
+                                "--fields=*"),
+                        Stream.of(options))
+                .toList();
+    }
+
+    private static String loadInPipe(Path input, String... options) {
+        StringWriter out = new StringWriter();
+        StringWriter err = new StringWriter();
+        assertThat(Sluice.run(
+                        new PrintWriter(out),
+                        new PrintWriter(err),
+                        load(input, options).toArray(String[]::new)))
+                .as("%s", err)
+                .isZero();
+        return out.toString();
+    }
+
+    /** Runs a process on a pseudo terminal. */
+    private static String loadInTerminal(Path input, String... options) throws Exception {
+        Path script = Path.of("/usr/bin/script");
+        assumeTrue(Files.isExecutable(script), "script of util-linux is missing");
+        String command = Stream.concat(
+                        Stream.of(
+                                Path.of(System.getProperty("java.home"), "bin", "java")
+                                        .toString(),
+                                "-XX:TieredStopAtLevel=1",
+                                "-cp",
+                                OneboxProcesses.OUR_CLASSES,
+                                Sluice.class.getName()),
+                        load(input, options).stream())
+                .map(Launcher::quote)
+                .collect(Collectors.joining(" ", "stty cols 200 rows 24; ", ""));
+        Process process = new ProcessBuilder(script.toString(), "-qec", command, "/dev/null")
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+        assertThat(process.waitFor()).as(output).isZero();
+        return words(output);
+    }
+
+    private static String terminal(String line) {
+        return words(new OpenShell(cluster.client(), true).run("", line).output());
+    }
+
+    private static String pipe(String line) {
+        OpenShell.Result result = new OpenShell(cluster.client()).run("", line);
+        assertThat(result.code()).as(result.output()).isZero();
+        return result.output();
+    }
+
+    private static String words(String screen) {
+        return screen.replaceAll("\\s+", " ");
+    }
+}
