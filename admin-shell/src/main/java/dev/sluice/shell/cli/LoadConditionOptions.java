@@ -18,11 +18,8 @@ public final class LoadConditionOptions {
             names = "--min-size",
             paramLabel = "PERCENT",
             converter = Percent.class,
-            description = {
-                "Fail a load of mode replace, before any download, if it has fewer than",
-                "PERCENT (0 to 100) of the current rows. Overrides the app env",
-                "bulk_load.min_size_percent."
-            })
+            description =
+                    "Fail a load of mode replace, before any download, if it has fewer than PERCENT (0 to 100) of the current rows. Overrides the app env bulk_load.min_size_percent.")
     private @Nullable Integer minSizePercent;
 
     @Option(names = "--force", description = "Load the rows however few they are: overrides the size guard.")
@@ -37,26 +34,20 @@ public final class LoadConditionOptions {
             names = "--as-of",
             paramLabel = "TIME",
             converter = Time.class,
-            description = {
-                "Time of the set's snapshot, such as 2026-12-24T02:00:00Z. Client writes",
-                "and deletes since then win over the loaded rows."
-            })
+            description =
+                    "Time of the set's snapshot, such as 2026-12-24T02:00:00Z. Client writes and deletes since then win over the loaded rows.")
     private @Nullable Instant asOf;
 
     @Option(
             names = {"--discard-writes", "--hide-writes"},
-            description = {
-                "With --mode replace, instead of --as-of: load even if that discards writes",
-                "of Redis clients or entity deletes."
-            })
+            description =
+                    "With --mode replace, instead of --as-of: load even if that discards writes of Redis clients or entity deletes.")
     private boolean discardsWrites;
 
     @Option(
             names = "--if-newer",
-            description = {
-                "With --mode replace and --as-of: refuse an export that is not newer than",
-                "the app's data, and succeed without loading if the app already serves it."
-            })
+            description =
+                    "With --mode replace and --as-of: refuse an export that is not newer than the app's data, and succeed without loading if the app already serves it.")
     private boolean ifNewer;
 
     public boolean isIfNewer() {

@@ -8,10 +8,8 @@ public final class LoadPriorityOption {
             names = "--priority",
             defaultValue = "0",
             paramLabel = "N",
-            description = {
-                "Priority from -9 to 9 (default: 0). Loads of higher priority get the download",
-                "slots first; loads of lower priority yield theirs, and resume later."
-            })
+            description =
+                    "Priority from -9 to 9 (default: 0). Loads of higher priority get the download slots first; loads of lower priority yield theirs, and resume later.")
     private int priority;
 
     public int value() {

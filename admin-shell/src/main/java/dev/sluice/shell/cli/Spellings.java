@@ -43,6 +43,13 @@ public final class Spellings implements CommandLine.IHelpFactory {
     public Help create(CommandSpec command, Help.ColorScheme colors) {
         return new Help(command, colors) {
             @Override
+            public String optionList() {
+                return command.userObject() instanceof OptionGroups groups
+                        ? groups.listOptions(this)
+                        : super.optionList();
+            }
+
+            @Override
             public IOptionRenderer createDefaultOptionRenderer() {
                 IOptionRenderer renderer = super.createDefaultOptionRenderer();
                 return (option, labels, scheme) -> renderer.render(

@@ -21,6 +21,7 @@ import dev.sluice.common.time.SystemClock;
 import dev.sluice.shell.cli.ClusterArguments;
 import dev.sluice.shell.cli.LoadConditionOptions;
 import dev.sluice.shell.cli.LoadPriorityOption;
+import dev.sluice.shell.cli.OptionGroups;
 import dev.sluice.shell.fileset.BuildArguments;
 import dev.sluice.shell.fileset.ClusterPaths;
 import dev.sluice.shell.fileset.InputOptions;
@@ -78,6 +79,7 @@ import picocli.CommandLine.TypeConversionException;
             "Loads files or a finished file set into an app, and waits until the rows are visible.",
             "Creates the app if it is missing. After a kill, the same command attaches to its load."
         },
+        customSynopsis = "sluice load <file>... --app=<app_name> [OPTION]...",
         mixinStandardHelpOptions = true,
         sortOptions = false,
         footer = {
@@ -89,7 +91,7 @@ import picocli.CommandLine.TypeConversionException;
             "",
             "Example: sluice load users.parquet --app users --hash-key id --fields '*' --root /data/sets --mode replace"
         })
-public final class LoadCommand implements Callable<Integer> {
+public final class LoadCommand implements Callable<Integer>, OptionGroups {
     /** Options that do not affect the resulting rows. A run that differs only in these attaches to the same load. */
     private static final Set<String> INCIDENTAL = Set.of(
             "--meta",
@@ -213,6 +215,21 @@ public final class LoadCommand implements Callable<Integer> {
     /** Creates a command that compares {@code --as-of} and the expiry of earlier loads with the given clock. */
     public LoadCommand(Clock clock) {
         this.clock = clock;
+    }
+
+    @Override
+    public List<String> optionGroups() {
+        return List.of(
+                "A first load: --app --hash-key --fields --mode --preview --dry-run --meta",
+                "Keys and values: --key --sort-key --value --duplicates --ttl --ttl-seconds --expire-at --delete",
+                "Input format: --format --records --no-header --encoding --delimiter --quotes --skip-blanks --bytea",
+                "Bad input: --max-errors --bad-rows --allow-empty --min-size --force",
+                "Lake tables: --snapshot --partition-filter --catalog --catalog-config",
+                "Regular loads: --as-of --if-newer --discard-writes --changes-only --hold --priority --timeout --json",
+                "A new app: --partitions --replicas --env",
+                "The file set: --root --store-args --file-size --compression --sign-key --sidecars --app-id",
+                "Resources of the build: --memory --threads --temp",
+                "TLS: --tls-trusted --tls-certificate --tls-key --tls-server-name");
     }
 
     @Override
