@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.IExecutionStrategy;
 import picocli.CommandLine.Model.CommandSpec;
@@ -27,6 +28,8 @@ public final class DirectCommands {
     private final ConnectionOptions connection = new ConnectionOptions();
     private final Map<String, List<CommandSpec>> byTopic = new LinkedHashMap<>();
     private final Shell shell;
+    /** Stays open until a failure is reported, because the report may query the cluster. */
+    private @Nullable SluiceClient client;
 
     public DirectCommands(PrintWriter out, PrintWriter err) {
         this(out, err, name -> true);
@@ -82,7 +85,8 @@ public final class DirectCommands {
             }
             return inShell.execute(parsed);
         }
-        try (SluiceClient client = connection.connect()) {
+        try {
+            client = connection.connect();
             shell.session().connect(client);
             return inShell.execute(parsed);
         } catch (IllegalArgumentException | ConfigException e) {
@@ -104,7 +108,14 @@ public final class DirectCommands {
     public int run(String... words) {
         String[] arguments = words.clone();
         arguments[0] = shell.commandName(words[0]);
-        int code = shell.commands().execute(arguments);
+        int code;
+        try {
+            code = shell.commands().execute(arguments);
+        } finally {
+            if (client != null) {
+                client.close();
+            }
+        }
         shell.session().out().flush();
         return StandardOutput.checked(
                 code, shell.session().out(), shell.session().err());

@@ -3,6 +3,7 @@ package dev.sluice.shell;
 import dev.sluice.client.ClientException;
 import dev.sluice.client.ReadOnlyTableException;
 import dev.sluice.common.command.JsonText;
+import dev.sluice.common.text.TerminalWriter;
 import dev.sluice.shell.cli.ColoredHelp;
 import dev.sluice.shell.cli.EmptyPathCheck;
 import dev.sluice.shell.cli.ExitCodes;
@@ -42,6 +43,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -111,8 +113,11 @@ final class Shell {
         commands.setColorScheme(CommandLine.Help.defaultColorScheme(CommandLine.Help.Ansi.OFF));
         commands.setHelpFactory(new Spellings());
         EmptyPathCheck execution = new EmptyPathCheck(new ColoredHelp());
-        commands.setExecutionStrategy(parsed -> session.runOn(
-                AppArgument.selection(parsed).orElse(session.tableInUse()), () -> execution.execute(parsed)));
+        commands.setExecutionStrategy(parsed -> {
+            session.wordErrorsFor(parsed);
+            return session.runOn(
+                    AppArgument.selection(parsed).orElse(session.tableInUse()), () -> execution.execute(parsed));
+        });
         RemoteCommand.passThroughArguments(commands);
         commands.setExecutionExceptionHandler((failure, command, parsed) -> report(failure, command));
         commands.setParameterExceptionHandler((failure, words) -> {
@@ -120,6 +125,7 @@ final class Shell {
                 printJson("ERR_INVALID_PARAMETERS", Spellings.message(failure));
                 return ExitCodes.WRONG_USE;
             }
+            TerminalWriter.reword(session.err(), UnaryOperator.identity());
             session.err().println(QuotedWords.unmask("ERROR: " + Spellings.message(failure)));
             CommandLine.UnmatchedArgumentException.printSuggestions(failure, session.err());
             String name = failure.getCommandLine().getCommandName();

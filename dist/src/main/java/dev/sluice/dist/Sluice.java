@@ -13,7 +13,9 @@ import dev.sluice.shell.DirectCommands;
 import dev.sluice.shell.ShellCommand;
 import dev.sluice.shell.cli.ClientWarmup;
 import dev.sluice.shell.cli.ColoredHelp;
+import dev.sluice.shell.cli.ConsoleCheck;
 import dev.sluice.shell.cli.EmptyPathCheck;
+import dev.sluice.shell.cli.PlainErrors;
 import dev.sluice.shell.cli.Spellings;
 import dev.sluice.shell.cli.StandardOutput;
 import dev.sluice.shell.fileset.FilesetCommand;
@@ -21,11 +23,13 @@ import dev.sluice.shell.load.LoadCommand;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Writer;
+import java.net.BindException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -42,16 +46,14 @@ import picocli.CommandLine.UnmatchedArgumentException;
 @Command(
         name = "sluice",
         header = {
-            "See Sluice at work:",
-            "  sluice demo",
-            "",
-            "Start a local cluster. Then, in another terminal, load a table and read it:",
-            "  sluice onebox --dir /tmp/onebox",
+            "Load a table, check the cluster, and read a row:",
             "  sluice load docs/users.parquet --app users --hash-key id --fields '*' \\",
             "      --mode replace",
+            "  sluice status",
             "  sluice get --app users 42 city",
             "",
-            "docs/start.md is the first guide.",
+            "Without a cluster, first run 'sluice onebox --dir /tmp/onebox' in another",
+            "terminal, or try 'sluice demo'. docs/start.md is the first guide.",
             ""
         },
         description = "A partitioned, replicated key-value store with online bulk loading and backup.",
@@ -139,7 +141,8 @@ public final class Sluice {
     /** Adds the shell's commands for suggestions and help, which lists only their names. */
     private static CommandLine withShellCommands(DirectCommands direct) {
         CommandLine root = new CommandLine(Sluice.class);
-        Set<String> own = Set.copyOf(root.getSubcommands().keySet());
+        Set<String> listedFirst = new LinkedHashSet<>(List.of("load", "status"));
+        listedFirst.addAll(root.getSubcommands().keySet());
         Map<String, String> topics = new LinkedHashMap<>();
         direct.byTopic().forEach((topic, commands) -> {
             topics.put(topic, commands.stream().map(CommandSpec::name).collect(Collectors.joining(" ")));
@@ -148,8 +151,8 @@ public final class Sluice {
             }
         });
         root.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, help -> {
-            Map<String, CommandLine.Help> listed = new LinkedHashMap<>(help.subcommands());
-            listed.keySet().retainAll(own);
+            Map<String, CommandLine.Help> listed = new LinkedHashMap<>();
+            listedFirst.forEach(name -> listed.put(name, help.subcommands().get(name)));
             return help.commandList(listed)
                     + "\nCommands for a running cluster, also in the shell; see 'sluice help COMMAND':\n"
                     + help.createTextTable(topics);
@@ -165,7 +168,7 @@ public final class Sluice {
                 .setColorScheme(CommandLine.Help.defaultColorScheme(CommandLine.Help.Ansi.OFF))
                 .setOut(TerminalWriter.forOutput(root.getOut()))
                 .setErr(TerminalWriter.forErrors(root.getErr()))
-                .setExecutionStrategy(new EmptyPathCheck(new ColoredHelp()))
+                .setExecutionStrategy(new Execution())
                 .setExecutionExceptionHandler(new Failed())
                 .setParameterExceptionHandler(new WronglyUsed());
         try {
@@ -210,6 +213,10 @@ public final class Sluice {
                             + System.getProperty("user.name"));
             return CommandLine.ExitCode.SOFTWARE;
         }
+        if (failure.getCause() instanceof IOException listening && listening.getCause() instanceof BindException) {
+            // The port of a meta server's journal.
+            return report(listening, command);
+        }
         if (failure instanceof ConfigException) {
             // It lists one problem on each line.
             command.getErr().print("sluice: " + failure.getMessage() + "\n");
@@ -227,7 +234,18 @@ public final class Sluice {
     }
 
     // Not lambdas: the launcher's class data sharing archive cannot hold lambdas for picocli's interfaces, whose class
-    // file version is too old. As lambdas, these two alone would force the JVM to open jars at startup.
+    // file version is too old. As lambdas, these alone would force the JVM to open jars at startup.
+
+    private static final class Execution implements CommandLine.IExecutionStrategy {
+        @Override
+        public int execute(CommandLine.ParseResult parsed) {
+            if (PlainErrors.isForPeople(parsed, ConsoleCheck.isTerminal())) {
+                TerminalWriter.reword(
+                        parsed.commandSpec().commandLine().getErr(), new PlainErrors(parsed.expandedArgs()));
+            }
+            return new EmptyPathCheck(new ColoredHelp()).execute(parsed);
+        }
+    }
 
     private static final class Failed implements CommandLine.IExecutionExceptionHandler {
         @Override

@@ -1,10 +1,22 @@
 package dev.sluice.shell.cli;
 
 import java.io.Console;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 
 /** Detects whether the process runs on an interactive terminal. */
 public final class ConsoleCheck {
     private ConsoleCheck() {}
+
+    /** True if a command runs on a terminal, but its standard error goes elsewhere, as with {@code 2>errors.log}. */
+    static boolean areErrorsRedirected() {
+        try {
+            return isTerminal() && !Files.isSameFile(Path.of("/dev/fd/1"), Path.of("/dev/fd/2"));
+        } catch (IOException e) {
+            return false;
+        }
+    }
 
     /** True if standard input and output are a terminal. */
     // Since Java 22 a console can exist without a terminal; Console.isTerminal() tells the two cases apart.

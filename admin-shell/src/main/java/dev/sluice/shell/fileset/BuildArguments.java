@@ -18,6 +18,8 @@ import dev.sluice.bulkload.write.FileSetBuilder;
 import dev.sluice.common.text.ControlCharacters;
 import dev.sluice.common.time.SystemClock;
 import dev.sluice.common.view.CountFormat;
+import dev.sluice.shell.cli.ConsoleCheck;
+import dev.sluice.shell.cli.PlainErrors;
 import dev.sluice.shell.display.DisplayFormats;
 import dev.sluice.shell.display.ProgressDisplay;
 import java.io.IOException;
@@ -30,6 +32,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Spec;
 
 /** The options of every command that builds a file set from rows, and the steps of a build that depend on them. */
@@ -230,7 +233,13 @@ public final class BuildArguments {
 
     /** Reports deletes, reused files, and the input records that are not in the set. */
     public void printDetails(PrintWriter out, BuildResult result) {
-        if (result.deletes() > 0) {
+        ParseResult given = spec.commandLine().getParseResult();
+        if (result.deletes() > 0
+                && deletesAreNulls(given)
+                && PlainErrors.isForPeople(given, ConsoleCheck.isTerminal())) {
+            out.println(CountFormat.of(result.deletes(), "cell") + (result.deletes() == 1 ? " is" : " are")
+                    + " null. A null stores nothing, and deletes any earlier value.");
+        } else if (result.deletes() > 0) {
             out.println("the set deletes " + CountFormat.of(result.deletes(), "key"));
         }
         if (result.reusedBytes() > 0) {
@@ -249,6 +258,12 @@ public final class BuildArguments {
             print(out, result.firstBadRows());
         }
         out.flush();
+    }
+
+    private static boolean deletesAreNulls(ParseResult given) {
+        return given.hasMatchedOption("--fields")
+                && !given.hasMatchedOption("--delete")
+                && !given.hasMatchedOption("--changes-only");
     }
 
     private ByteSize limit() {

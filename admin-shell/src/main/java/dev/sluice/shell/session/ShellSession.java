@@ -8,6 +8,7 @@ import dev.sluice.client.Table;
 import dev.sluice.common.command.JsonText;
 import dev.sluice.common.text.TerminalWriter;
 import dev.sluice.common.view.TextTable;
+import dev.sluice.shell.cli.PlainErrors;
 import dev.sluice.shell.cli.ShellFailure;
 import dev.sluice.shell.fileset.StopOnExit;
 import java.io.PrintWriter;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ParseResult;
 
 /** State shared by the commands of one shell: the client, the current table and the output streams. */
 public final class ShellSession {
@@ -38,6 +40,7 @@ public final class ShellSession {
     private @Nullable Table epochView;
 
     private boolean exited;
+    private boolean hasPlainErrors;
 
     /**
      * @param client null if the command's own options name the cluster; see {@link #connect}
@@ -107,6 +110,17 @@ public final class ShellSession {
     /** True if a person reads the command's output, which then need not keep its released form. */
     public boolean isForPeople(JsonOption asked) {
         return live && !json(asked);
+    }
+
+    /** Chooses the wording of the errors and warnings of the command that runs next. */
+    public void wordErrorsFor(ParseResult command) {
+        hasPlainErrors = PlainErrors.isForPeople(command, live && !jsonAlways);
+        PlainErrors plain = new PlainErrors(command.expandedArgs());
+        TerminalWriter.reword(err, line -> hasPlainErrors ? plain.apply(AppErrors.explain(this, line)) : line);
+    }
+
+    public boolean hasPlainErrors() {
+        return hasPlainErrors;
     }
 
     public ZoneId zone() {

@@ -4,6 +4,7 @@ import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Locale;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 public final class TerminalWriter extends PrintWriter {
     private final PrintWriter terminal;
     private final boolean isForErrors;
+    private volatile UnaryOperator<String> wording = UnaryOperator.identity();
 
     private TerminalWriter(PrintWriter terminal, boolean isForErrors) {
         super(terminal, true);
@@ -29,6 +31,18 @@ public final class TerminalWriter extends PrintWriter {
         return new TerminalWriter(unwrapped(terminal), true);
     }
 
+    /** Passes each later {@code println} of a writer for errors through {@code wording}. */
+    public static void reword(PrintWriter errors, UnaryOperator<String> wording) {
+        if (errors instanceof TerminalWriter writer) {
+            writer.wording = wording;
+        }
+    }
+
+    /** Returns an error as {@code errors} would word it, for printing in another way. */
+    public static String worded(PrintWriter errors, String text) {
+        return errors instanceof TerminalWriter writer ? writer.wording.apply(text) : text;
+    }
+
     /** Sends a control sequence of the program itself to the terminal. */
     public static void control(PrintWriter writer, String sequence) {
         unwrapped(writer).print(sequence);
@@ -41,7 +55,7 @@ public final class TerminalWriter extends PrintWriter {
 
     @Override
     public void println(@Nullable String line) {
-        super.println(isForErrors ? ControlCharacters.escape(line) : line);
+        super.println(isForErrors ? ControlCharacters.escape(wording.apply(String.valueOf(line))) : line);
     }
 
     @Override

@@ -19,6 +19,7 @@ import dev.sluice.client.LoadStatus;
 import dev.sluice.client.RowWriter;
 import dev.sluice.client.SluiceClient;
 import dev.sluice.client.Table;
+import dev.sluice.common.status.Progress;
 import dev.sluice.common.text.Launcher;
 import dev.sluice.common.view.CountFormat;
 import dev.sluice.dist.onebox.Onebox;
@@ -99,7 +100,8 @@ final class Demo {
             LoadStatus ended = watch(admin, built.bytes() * REPLICAS);
             double loadSeconds = secondsSince(loadStart);
             if (ended.status() != BulkLoadStatus.BLS_SUCCEED) {
-                printLine("The load ended with %s, %s: %s", ended.status(), ended.error(), ended.hint());
+                String end = "The load ended with " + ended.status() + ", " + ended.error() + ": " + ended.hint();
+                printLine(live ? "The load did not succeed: " + ended.hint() : end);
                 return false;
             }
             printLine("Load: staged, verified and published on %d replicas in %.2f s", REPLICAS, loadSeconds);
@@ -149,7 +151,9 @@ final class Demo {
             LoadStatus status = admin.queryBulkLoad(APP);
             while (!status.isEnded()) {
                 long done = bytes * status.downloadPercent() / 100;
-                String statusText = status.status() + " " + status.hint();
+                String statusText = (live
+                                ? Progress.label(status.status())
+                                : status.status().name()) + " " + status.hint();
                 line.add(Math.max(0, done - shown));
                 shown = Math.max(done, shown);
                 if (!statusText.equals(lastSaid)) {

@@ -12,6 +12,7 @@ import dev.sluice.common.config.Config;
 import dev.sluice.common.file.ExtractedLibraries;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.common.file.MountPoints;
+import dev.sluice.common.text.TerminalWriter;
 import dev.sluice.meta.MetaOptions;
 import dev.sluice.replica.ReplicaOptions;
 import dev.sluice.replica.disk.DataDirectory;
@@ -192,7 +193,9 @@ public final class DoctorCommand implements Callable<Integer> {
                     findings.stream().map(DoctorCommand::fields).toList()));
         } else {
             for (Finding finding : findings) {
-                out.printf(Locale.ROOT, "%-8s %s: %s%n", finding.label(), finding.about(), finding.fact());
+                String fact =
+                        TerminalWriter.worded(spec.commandLine().getErr(), finding.about() + ": " + finding.fact());
+                out.printf(Locale.ROOT, "%-8s %s%n", finding.label(), fact);
                 if (!finding.advice().isEmpty()) {
                     out.printf(Locale.ROOT, "%-8s %s%n", "", "-> " + finding.advice());
                 }

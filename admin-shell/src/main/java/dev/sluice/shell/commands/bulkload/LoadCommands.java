@@ -112,6 +112,9 @@ public final class LoadCommands {
     }
 
     static int refused(ShellSession session, JsonOption json, String verb, ClientException e) {
+        if (session.hasPlainErrors()) {
+            throw e;
+        }
         return refused(session, json, verb, e.error(), e.hint().isEmpty() ? String.valueOf(e.getMessage()) : e.hint());
     }
 
@@ -122,6 +125,8 @@ public final class LoadCommands {
             fields.put("message", verb + " bulk load failed");
             fields.put("hint", hint);
             session.err().print(JsonText.indented(fields) + "\n");
+        } else if (session.hasPlainErrors()) {
+            session.err().println("ERROR: " + hint);
         } else {
             session.err().println(verb + " bulk load failed, error=" + error + " [hint:\"" + hint + "\"]");
         }

@@ -7,6 +7,7 @@ import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.net.HostNames;
 import dev.sluice.common.rpc.Wire;
+import dev.sluice.common.text.TerminalWriter;
 import dev.sluice.common.view.TextTable;
 import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.shell.cli.Seconds;
@@ -346,7 +347,7 @@ public final class OperationCommands {
                             throw e;
                         }
                         // The hint has a line for each server or partition, which the shared error handler would join.
-                        session.err().print("ERROR: " + e.getMessage() + "\n");
+                        session.err().print(TerminalWriter.worded(session.err(), "ERROR: " + e.getMessage()) + "\n");
                         session.err().flush();
                         return ExitCodes.FAILED;
                     }
