@@ -40,9 +40,6 @@ import org.jspecify.annotations.Nullable;
 /** Asks for the status of a cluster. Internal: it is public for the shell only. Calls block. */
 @Internal
 public final class StatusQueries {
-    /** How the failure of a meta server's probe begins. */
-    public static final String PROBE = "query a meta server";
-
     /** Outlasts an election. */
     private static final long PATIENCE_MS = 3_000;
 
@@ -222,7 +219,7 @@ public final class StatusQueries {
     }
 
     private CompletableFuture<ClusterInfoResponse> probe(HostPort server) {
-        return calls.callServer(PROBE, server, AdminRpcs.CLUSTER_INFO, new ClusterInfoRequest())
+        return calls.callServer("query a meta server", server, AdminRpcs.CLUSTER_INFO, new ClusterInfoRequest())
                 .orTimeout(PROBE_MS, TimeUnit.MILLISECONDS);
     }
 

@@ -184,7 +184,7 @@ public final class MetaOptions {
 
     public static final Option<Boolean> PAGE_ACTIONS = Options.bool(META, "web_page_actions")
             .defaultValue(true)
-            .doc("Allow the web page to pause, resume and cancel loads and checkpoints. "
+            .doc("Allow the web page to pause, resume and cancel loads and checkpoints, and to set the download slots. "
                     + "With access control, a user needs the same rights as in the shell. "
                     + "Without it, anyone who can reach the port can use these actions.")
             .mutable();

@@ -10,7 +10,7 @@ public final class ConsoleCheck {
     private ConsoleCheck() {}
 
     /** True if a command runs on a terminal, but its standard error goes elsewhere, as with {@code 2>errors.log}. */
-    static boolean areErrorsRedirected() {
+    public static boolean areErrorsRedirected() {
         try {
             return isTerminal() && !Files.isSameFile(Path.of("/dev/fd/1"), Path.of("/dev/fd/2"));
         } catch (IOException e) {

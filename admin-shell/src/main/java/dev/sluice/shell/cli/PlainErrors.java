@@ -1,6 +1,7 @@
 package dev.sluice.shell.cli;
 
 import dev.sluice.common.ErrorCode;
+import dev.sluice.common.HostPort;
 import dev.sluice.common.status.Progress;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import java.util.Arrays;
@@ -134,6 +135,12 @@ public record PlainErrors(List<String> arguments) implements UnaryOperator<Strin
     private static String cause(ErrorCode code) {
         return CAUSES.getOrDefault(
                 code, code.name().substring("ERR_".length()).replace('_', ' ').toLowerCase(Locale.ROOT));
+    }
+
+    /** Says why a server has not answered, for a line that names the server and the request already. */
+    public static String causeOf(String failure, HostPort server) {
+        return new PlainErrors(List.of())
+                .reword(failure.replaceFirst("^.*ERR_\\w+: (" + Pattern.quote(server + ": ") + ")?", ""));
     }
 
     private String reword(String message) {

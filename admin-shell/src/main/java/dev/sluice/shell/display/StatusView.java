@@ -219,18 +219,13 @@ public record StatusView(ClusterStatus status, Screen screen, ZoneId zone) {
 
     private static String describe(AppSummary.Served served) {
         String loaded = DisplayFormats.count(served.records(), served.rows());
-        List<String> later = new ArrayList<>();
-        if (served.merges() > 0) {
-            later.add(CountFormat.of(served.merges(), "later merge"));
-        }
-        if (served.hasClientWrites()) {
-            later.add("client writes");
-        }
         if (loaded.isEmpty()) {
             return (served.base() == null ? "no load is known" : "the loaded set did not count them")
                     + "; count_data counts the rows";
         }
-        return loaded + (later.isEmpty() ? "" : " loaded, plus " + String.join(" and ", later));
+        return loaded
+                + (served.merges() > 0 ? " in the largest of " + (served.merges() + 1) + " loads" : "")
+                + (served.hasClientWrites() ? ", plus client writes" : "");
     }
 
     private static String age(AppSummary app) {

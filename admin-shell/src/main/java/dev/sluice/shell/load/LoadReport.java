@@ -66,7 +66,7 @@ record LoadReport(
         terminal.display().clear();
         if (isJson) {
             printJson(result.result(), 0, result.fields(), result.message());
-        } else if (result.result().equals("loaded") && !terminal.summary().isEmpty()) {
+        } else if (result.loadId() != 0 && !terminal.summary().isEmpty()) {
             terminal.summary().forEach(out::println);
         } else {
             result.message().lines().forEach(out::println);

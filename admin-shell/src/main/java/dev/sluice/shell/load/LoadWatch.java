@@ -100,6 +100,10 @@ record LoadWatch(RetryingCluster cluster, LoadSettings settings, RunConsole term
                         : failure;
             }
             if (settings.conditions().holds() && status.isHeld()) {
+                if (block != null) {
+                    terminal.summary().clear();
+                    terminal.summary().addAll(LoadSummary.ofHeld(cluster.admin(), status));
+                }
                 return End.HELD;
             }
             LoadView view = new LoadView(status, meter);

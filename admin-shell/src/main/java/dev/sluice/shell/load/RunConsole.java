@@ -15,7 +15,7 @@ import java.util.Set;
 /**
  * The user's side of a run: one progress display on standard error for all steps, and Ctrl-C.
  *
- * @param summary what a terminal shows instead of the released result line; empty until a load has succeeded
+ * @param summary what a terminal shows instead of the released result line; empty until a load has succeeded or is held
  */
 record RunConsole(
         PrintWriter err,
@@ -29,7 +29,7 @@ record RunConsole(
     RunConsole(PrintWriter err) {
         this(
                 err,
-                new ProgressDisplay(err, ConsoleCheck.isTerminal()),
+                new ProgressDisplay(err, ConsoleCheck.isTerminal() && !ConsoleCheck.areErrorsRedirected()),
                 new StopSignal(),
                 CLOCK.nowMs(),
                 new LinkedHashSet<>(),

@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class StatusViewTest {
     private static final Screen USUAL = new Screen(80, 24, true);
 
-    private final FakeCluster cluster = new FakeCluster(3);
+    private final FakeFacts cluster = new FakeFacts(3);
 
     @Test
     void aDegradedClusterSaysWhatIsStillAvailable() {
@@ -66,11 +66,11 @@ class StatusViewTest {
 
     @Test
     void aLargeClusterFitsTheScreenWithItsProblemsAndAPipeGetsEverything() {
-        IntStream.range(3, 100).forEach(i -> cluster.servers.add(FakeCluster.server(i, null, false)));
+        IntStream.range(3, 100).forEach(i -> cluster.servers.add(FakeFacts.server(i, null, false)));
         IntStream.range(0, 50).forEach(i -> cluster.addApp("app" + i));
         cluster.addApp("late").setOverdue("overdue");
         cluster.stop(90);
-        cluster.load = FakeCluster.downloading(512, 100, (partition, server) -> 50);
+        cluster.load = FakeFacts.downloading(512, 100, (partition, server) -> 50);
 
         List<String> lines = view(USUAL).ofCluster();
 
@@ -113,12 +113,12 @@ class StatusViewTest {
                 problem(
                         "unavailable",
                         "10.0.0.2:34801 /data",
-                        it -> it.servers.set(1, FakeCluster.server(1, "/data", false)),
+                        it -> it.servers.set(1, FakeFacts.server(1, "/data", false)),
                         "some writes fail in users"),
                 problem(
                         "unavailable",
                         "drop all requests",
-                        it -> it.servers.set(0, FakeCluster.server(0, null, true)),
+                        it -> it.servers.set(0, FakeFacts.server(0, null, true)),
                         "Reads fail in users"),
                 problem("unavailable", "not healthy: users", it -> it.stop(0), "Reads fail in users"),
                 problem("degraded", "lack loaded rows", it -> it.apps.get(0).setPartlyLoaded(true), ""),
@@ -133,7 +133,7 @@ class StatusViewTest {
                         "held up: users",
                         it -> it.load
                                 .setIsBulkLoading(true)
-                                .addToReasons(FakeCluster.reason(ReasonKind.STORE_FAULT, 0, "gets no answer")),
+                                .addToReasons(FakeFacts.reason(ReasonKind.STORE_FAULT, 0, "gets no answer")),
                         ""),
                 problem("degraded", "meta level freezed", it -> it.cluster.put("meta_function_level", "freezed"), ""),
                 problem("degraded", "no replica servers", it -> it.servers.clear(), ""),
@@ -154,13 +154,13 @@ class StatusViewTest {
                         ""));
     }
 
-    private static Arguments problem(String health, String problem, Consumer<FakeCluster> cause, String availability) {
+    private static Arguments problem(String health, String problem, Consumer<FakeFacts> cause, String availability) {
         return Arguments.of(health, problem, cause, availability);
     }
 
     @ParameterizedTest(name = "{1}")
     @MethodSource("problems")
-    void nothingIsHealthyWithAProblem(String health, String problem, Consumer<FakeCluster> cause, String availability) {
+    void nothingIsHealthyWithAProblem(String health, String problem, Consumer<FakeFacts> cause, String availability) {
         cause.accept(cluster);
         ClusterStatus status = cluster.status();
 
@@ -172,7 +172,7 @@ class StatusViewTest {
     @Test
     void aUserWhoMayNotSeeServersLearnsOnlyTheirEffect() {
         cluster.isObserver = false;
-        cluster.servers.set(1, FakeCluster.server(1, "/data", false));
+        cluster.servers.set(1, FakeFacts.server(1, "/data", false));
 
         assertThat(ClusterStatus.toJson(cluster.status()).toString())
                 .contains("Your part of cluster shop is partly unavailable")

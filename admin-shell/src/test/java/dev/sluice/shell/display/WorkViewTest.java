@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class WorkViewTest {
     private static final Screen USUAL = new Screen(80, 24, true);
 
-    private final QueryBulkLoadResponse load = FakeCluster.downloading(
+    private final QueryBulkLoadResponse load = FakeFacts.downloading(
             16, 3, (partition, server) -> partition < 9 - server ? 100 : partition < 11 - server ? 40 : 0);
 
     @Test
@@ -38,7 +38,7 @@ class WorkViewTest {
     @Test
     void aDeadServerEndsTheEstimate() {
         load.getDetails().getSlots().remove("10.0.0.3:34801");
-        load.addToReasons(FakeCluster.reason(ReasonKind.DEAD, 2, "is dead"));
+        load.addToReasons(FakeFacts.reason(ReasonKind.DEAD, 2, "is dead"));
 
         assertThat(text(load, USUAL))
                 .doesNotContain(" left")
@@ -49,7 +49,7 @@ class WorkViewTest {
     void blockedWritesAndALimitOfZeroAreExplained() {
         load.getDetails().setBlocksWrites(true).unsetTransfer();
         load.setReasons(IntStream.range(0, 3)
-                .mapToObj(server -> FakeCluster.reason(ReasonKind.SLOT_BLOCKED, server, "waiting")
+                .mapToObj(server -> FakeFacts.reason(ReasonKind.SLOT_BLOCKED, server, "waiting")
                         .setNumbers(Map.of("slots", 0L)))
                 .toList());
 
@@ -62,9 +62,9 @@ class WorkViewTest {
 
     @Test
     void theSlowestOfManyServersAndEveryTextFitAnyScreen() {
-        QueryBulkLoadResponse large = FakeCluster.downloading(512, 100, (partition, server) -> server == 76 ? 1 : 100);
+        QueryBulkLoadResponse large = FakeFacts.downloading(512, 100, (partition, server) -> server == 76 ? 1 : 100);
         for (int server = 0; server < 100; server++) {
-            large.addToReasons(FakeCluster.reason(ReasonKind.ERROR, server, "\u001b[2J日本語\n<b> ".repeat(1 + server)));
+            large.addToReasons(FakeFacts.reason(ReasonKind.ERROR, server, "\u001b[2J日本語\n<b> ".repeat(1 + server)));
         }
 
         assertThat(text(large, USUAL))

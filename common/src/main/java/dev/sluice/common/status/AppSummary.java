@@ -39,10 +39,10 @@ public record AppSummary(
     /**
      * What loads have put into the app's current generation. Nothing counts the rows that clients write.
      *
-     * @param base the oldest known load, which is usually a replace; null if there is none
-     * @param records those of {@code base} that have not expired; null unless it was a table
+     * @param base the replace that made the generation, or else the largest known load; null if there is none
+     * @param records the live ones of the largest load; null unless it was a table
      * @param rows likewise
-     * @param merges the number of later loads
+     * @param merges the number of known loads, apart from the first
      * @param columns of all these loads; empty unless this app alone was asked for
      */
     public record Served(

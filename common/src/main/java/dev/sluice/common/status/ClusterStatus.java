@@ -14,7 +14,7 @@ import java.util.Optional;
 /**
  * The state of a cluster, as far as one user may see it.
  *
- * @param health {@code healthy}; {@code restricted} if requests are blocked on purpose; {@code degraded}; or {@code unavailable} if
+ * @param health {@code healthy}; {@code restricted} if requests or loads are blocked on purpose; {@code degraded}; or {@code unavailable} if
  *     a partition cannot be read or written
  * @param summary the health and what is still available, in sentences
  * @param cluster as {@code cluster_info} shows it
@@ -77,6 +77,14 @@ public record ClusterStatus(
         } catch (JsonProcessingException e) {
             throw new IllegalArgumentException(
                     "the meta leader has sent an unreadable status: " + e.getOriginalMessage(), e);
+        }
+    }
+
+    public String json() {
+        try {
+            return JSON.writeValueAsString(this);
+        } catch (JsonProcessingException e) {
+            throw new IllegalStateException("cannot write the status as JSON", e);
         }
     }
 

@@ -57,7 +57,8 @@ final class StatusVerdict {
                         .map(fault -> (fault.getNode() + " " + fault.getDirectory()).strip() + " is "
                                 + fault.getCondition() + ": " + fault.getDescription()));
         add(
-                "Servers that cannot load, because " + Slots.OPTION + " is 0",
+                restrictions,
+                "Servers that load nothing, because " + Slots.OPTION + " is 0",
                 nodes,
                 ServerStatus::address,
                 server -> server.slots() != null && server.slots().limit() == 0);
@@ -110,9 +111,14 @@ final class StatusVerdict {
     }
 
     private <T> void add(String problem, List<T> all, Function<T, String> name, Predicate<T> isAffected) {
+        add(faults, problem, all, name, isAffected);
+    }
+
+    private static <T> void add(
+            List<String> problems, String problem, List<T> all, Function<T, String> name, Predicate<T> isAffected) {
         List<String> names = all.stream().filter(isAffected).map(name).toList();
         if (!names.isEmpty()) {
-            faults.add(problem + ": " + SharedNotes.abbreviate(names));
+            problems.add(problem + ": " + SharedNotes.abbreviate(names));
         }
     }
 

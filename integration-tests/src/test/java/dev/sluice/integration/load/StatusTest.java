@@ -18,6 +18,7 @@ import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.OneboxProcesses;
 import dev.sluice.dist.onebox.Readiness;
 import dev.sluice.shell.OpenShell;
+import dev.sluice.wire.bulkload.BulkLoadControlType;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.ExportCheck;
 import dev.sluice.wire.bulkload.LoadMode;
@@ -87,9 +88,25 @@ final class StatusTest {
         loadInPipe(table("few.csv", 3), "--app=users");
         cluster.put("users", "key", "value");
         await().untilAsserted(() -> assertThat(terminal("status users"))
-                .contains("100 records loaded, plus 1 later merge and client writes"));
+                .contains("100 records in the largest of 2 loads, plus client writes"));
         assertThat(terminal("status")).containsPattern("users healthy 100\\+ ");
         assertThat(terminal("status user")).contains("Did you mean 'users'?");
+    }
+
+    @Test
+    void anAppWithOnlyMergesShowsItsLargestLoad() throws Exception {
+        for (int records : List.of(3, 50, 5)) {
+            loadInPipe(table(records + ".csv", records), "--app=merged");
+        }
+
+        assertThat(loadInTerminal(table("next.csv", 1), "--app=merged", "--hold"))
+                .contains("To publish it: sluice publish_bulk_load --app merged --meta");
+        cluster.control("merged", BulkLoadControlType.BLC_CANCEL);
+        cluster.awaitEnd("merged", BulkLoadStatus.BLS_CANCELED);
+        loadInPipe(table("last.csv", 1), "--app=merged");
+
+        assertThat(terminal("status merged"))
+                .contains("50 records in the largest of 4 loads", "age, city", "/50.csv", "no previous generation");
     }
 
     @Test

@@ -76,7 +76,7 @@ public record StatusHandler(
     private QueryStatusResponse answer(MetaState state, Caller caller, QueryStatusRequest request) {
         ClusterStatus status = StatusCollector.collect(new Facts(
                 this, state, caller, request.getAppName(), leader.clock().medianMs()));
-        return reply(ErrorCode.ERR_OK).setJson(ClusterStatus.toJson(status).toString());
+        return reply(ErrorCode.ERR_OK).setJson(status.json());
     }
 
     private static QueryStatusResponse reply(ErrorCode error) {

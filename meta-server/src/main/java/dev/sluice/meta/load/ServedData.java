@@ -15,6 +15,7 @@ import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.PartlyLoaded;
 import dev.sluice.meta.state.RecordedLoad;
 import dev.sluice.meta.state.RestoredWrites;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -48,11 +49,15 @@ public record ServedData(App app, LoadHistory history, boolean isPartlyLoaded, b
     /** Describes the loaded rows for a status. Only the size of a set is known, so the rows of several loads cannot be added up. */
     public AppSummary.Served summarize(MetaState state, boolean hasClientWrites, boolean withColumns) {
         List<RecordedLoad> loads = history.servedLoads();
-        RecordedLoad base = loads.isEmpty() ? null : loads.get(loads.size() - 1);
+        Optional<RecordedLoad> base = history.find(generation())
+                .or(() -> loads.stream()
+                        .max(Comparator.comparingLong(
+                                load -> load.size() == null ? 0 : load.size().bytes())));
         GenerationSizes sizes = state.loads().sizesOf(app.id());
-        // Only the baseline knows when rows expire, but a merge raises it. It also outlasts the history.
-        SetSize size = base == null || loads.size() == 1 ? sizes.baseline().orElse(null) : null;
-        size = size == null && base != null ? base.size() : size;
+        // Only the baseline knows when rows expire, and outlasts the history. An app that was never replaced has none.
+        SetSize size = sizes.baseline().or(() -> base.map(RecordedLoad::size)).orElse(null);
+        boolean isReplaceForgotten =
+                generation() != 0 && history.find(generation()).isEmpty();
         long now = Integer.toUnsignedLong(StoredValue.expiryNow(nowMs));
         Set<String> columns = new LinkedHashSet<>();
         if (withColumns) {
@@ -66,12 +71,13 @@ public record ServedData(App app, LoadHistory history, boolean isPartlyLoaded, b
                     .ifPresent(table -> columns.addAll(table.fields()));
         }
         return new AppSummary.Served(
-                base == null ? null : PastLoad.of(LoadHistoryQuery.item(base, Optional.empty(), nowMs)),
+                base.map(load -> PastLoad.of(LoadHistoryQuery.item(load, Optional.empty(), nowMs)))
+                        .orElse(null),
                 size == null || size.table() == null
                         ? null
                         : size.table().entities().at(now),
                 size == null ? null : size.liveAt(now).rows(),
-                Math.max(0, loads.size() - 1),
+                isReplaceForgotten ? loads.size() : Math.max(0, loads.size() - 1),
                 hasClientWrites,
                 List.copyOf(columns));
     }

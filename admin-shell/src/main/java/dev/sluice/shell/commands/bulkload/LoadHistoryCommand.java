@@ -72,6 +72,7 @@ final class LoadHistoryCommand extends SessionCommand {
         String count = DisplayFormats.count(load.records(), load.rows());
         session.out()
                 .printf(
+                        Locale.ROOT,
                         "%s  %s %s after %s%s%n",
                         session.time(load.startedMs()),
                         load.mode(),
@@ -81,12 +82,17 @@ final class LoadHistoryCommand extends SessionCommand {
                                 + (load.bytes() == null ? "" : ", " + CountFormat.bytes(load.bytes())));
         session.out()
                 .printf(
+                        Locale.ROOT,
                         "  %s %s%n",
-                        load.mode().equals("rollback") ? "to" : "from", StatusView.describeInput(load, session.zone()));
+                        load.mode().equals("rollback") ? "to" : "from",
+                        StatusView.describeInput(load, session.zone()));
         session.out()
                 .printf(
+                        Locale.ROOT,
                         "  load %d, by %s%s%n",
-                        load.id(), load.who(), load.message().isEmpty() ? "" : ": " + load.message());
+                        load.id(),
+                        load.who(),
+                        load.message().isEmpty() ? "" : ": " + load.message());
     }
 
     private TextTable table(List<LoadHistoryEntry> loads) {

@@ -55,6 +55,17 @@ public record LoadSummary(String result, String undo) {
                 .toList();
     }
 
+    public static List<String> ofHeld(AdminClient admin, LoadStatus held) {
+        return List.of(
+                "The load of app '" + held.app() + "' is staged and held. Clients do not see it yet.",
+                "To publish it: sluice publish_bulk_load" + arguments(admin, held.app()) + " --load-id "
+                        + held.loadId());
+    }
+
+    private static String arguments(AdminClient admin, String app) {
+        return " --app " + Launcher.quote(app) + ClusterArguments.naming(admin.metaServers());
+    }
+
     /** @param plain the result if the meta leader cannot tell more, as an earlier release cannot */
     private static LoadSummary of(AdminClient admin, String name, long loadId, ZoneId zone, String plain) {
         try {
@@ -79,7 +90,7 @@ public record LoadSummary(String result, String undo) {
 
     private static LoadSummary of(
             AdminClient admin, AppSummary app, AppSummary.Served served, PastLoad load, ZoneId zone) {
-        String arguments = " --app " + Launcher.quote(app.name()) + ClusterArguments.naming(admin.metaServers());
+        String arguments = arguments(admin, app.name());
         if (load.mode().equals("merge") || load.mode().equals("behind")) {
             return new LoadSummary(
                     "Merged" + describe(load.records(), load.rows(), " into " + app.name(), load, zone),

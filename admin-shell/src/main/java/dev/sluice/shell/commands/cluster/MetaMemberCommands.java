@@ -7,6 +7,7 @@ import dev.sluice.common.ErrorCode;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.command.JsonText;
 import dev.sluice.common.net.HostNames;
+import dev.sluice.common.text.TerminalWriter;
 import dev.sluice.common.view.TextTable;
 import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.shell.cli.Seconds;
@@ -88,7 +89,7 @@ public final class MetaMemberCommands {
                     (answer, display) -> {
                         String step = answer.path("text").asText();
                         if (hasState("under_way", answer) && !step.equals(printed.getAndSet(step))) {
-                            display.println(step);
+                            display.println(TerminalWriter.worded(session.err(), step));
                         }
                     });
             String text = last.path("text").asText();

@@ -6,6 +6,7 @@ import dev.sluice.common.HostPort;
 import dev.sluice.common.command.JsonText;
 import dev.sluice.common.command.RemoteCommands;
 import dev.sluice.common.text.RemoteReply;
+import dev.sluice.shell.cli.PlainErrors;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -97,7 +98,7 @@ record RemoteAnswer(
     /** The answer for a person: one line, unless the reply is a document. */
     String describe() {
         if (reply == null) {
-            return "no answer: " + String.valueOf(failure).replaceFirst("^.*ERR_\\w+: ", "");
+            return "no answer: " + PlainErrors.causeOf(String.valueOf(failure), server);
         }
         if (failure != null && !reply.isByReplica()) {
             return "refused: " + failure.replaceFirst("^ERR: (\\[.*': (?=expected ))?", "");

@@ -8,6 +8,7 @@ import dev.sluice.common.command.JsonText;
 import dev.sluice.common.status.AppSummary;
 import dev.sluice.common.status.ClusterStatus;
 import dev.sluice.shell.cli.ExitCodes;
+import dev.sluice.shell.cli.PlainErrors;
 import dev.sluice.shell.cli.ShellFailure;
 import dev.sluice.shell.cli.StandardOutput;
 import dev.sluice.shell.commands.bulkload.PreviousGeneration;
@@ -23,7 +24,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -38,8 +38,9 @@ import picocli.CommandLine.Parameters;
         },
         footer = {
             "",
-            "Records are those of the last replace. A + means that merges or clients have",
-            "changed the app since. Exits with 1 if the cluster is degraded or unavailable."
+            "Records are those of the last replace, or of a larger merge. A + means that",
+            "other merges or clients have changed the app too.",
+            "Exits with 1 if the cluster is degraded or unavailable."
         })
 final class StatusCommand extends SessionCommand {
     private static final long REFRESH_MS = 1_000;
@@ -124,12 +125,6 @@ final class StatusCommand extends SessionCommand {
                 screen -> new StatusView(status, screen, session.zone()).ofApp(found, target.description()));
     }
 
-    private static String causeOf(ClientException failure, HostPort server) {
-        return String.valueOf(failure.getMessage())
-                .replaceAll("ERR_\\w+: |" + StatusQueries.PROBE + ": |" + Pattern.quote(server + ": "), "")
-                .replaceFirst("\\w+\\(\\.\\.\\) failed.*?: ([^:]+).*", "$1");
-    }
-
     private static Shown outage(Map<HostPort, Optional<ClientException>> servers) {
         boolean isAnyUp = servers.containsValue(Optional.<ClientException>empty());
         String summary = isAnyUp
@@ -137,7 +132,8 @@ final class StatusCommand extends SessionCommand {
                 : "No meta server answers. Start the cluster, or name its meta servers with --meta or SLUICE_META.";
         List<String> details = servers.entrySet().stream()
                 .map(server -> server.getValue()
-                        .map(failure -> server.getKey() + ": " + causeOf(failure, server.getKey()))
+                        .map(failure -> server.getKey() + ": "
+                                + PlainErrors.causeOf(String.valueOf(failure.getMessage()), server.getKey()))
                         .orElse(server.getKey() + " is up, but knows no leader that answers"))
                 .toList();
         ClusterStatus status = new ClusterStatus(

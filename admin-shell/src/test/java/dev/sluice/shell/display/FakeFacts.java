@@ -33,7 +33,7 @@ import java.util.function.IntBinaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** The facts of a cluster with the app "users", which tests then change. */
-final class FakeCluster implements StatusSource {
+final class FakeFacts implements StatusSource {
     /** 2027-01-04 02:00 UTC. */
     static final long NIGHT_MS = 1_799_028_000_000L;
 
@@ -49,7 +49,7 @@ final class FakeCluster implements StatusSource {
     String input = "/exports/users/2027-01-04";
     boolean isObserver = true;
 
-    FakeCluster(int serverCount) {
+    FakeFacts(int serverCount) {
         for (int i = 0; i < serverCount; i++) {
             servers.add(server(i, null, false));
         }
@@ -138,8 +138,7 @@ final class FakeCluster implements StatusSource {
 
     /** As a client receives it. */
     ClusterStatus status() {
-        return ClusterStatus.parse(
-                ClusterStatus.toJson(StatusCollector.collect(this)).toString());
+        return ClusterStatus.parse(StatusCollector.collect(this).json());
     }
 
     @Override
