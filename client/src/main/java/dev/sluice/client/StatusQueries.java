@@ -144,6 +144,11 @@ public final class StatusQueries {
         }
 
         @Override
+        public @Nullable String appName() {
+            return appName;
+        }
+
+        @Override
         public boolean isObserver() {
             return nodes.isPresent();
         }

@@ -84,6 +84,7 @@ import dev.sluice.meta.state.FunctionLevel;
 import dev.sluice.meta.state.MetaState;
 import dev.sluice.meta.state.Partition;
 import dev.sluice.wire.internal.AppSize;
+import dev.sluice.wire.internal.Beat;
 import dev.sluice.wire.internal.PartitionSizeReply;
 import dev.sluice.wire.internal.PartitionSizeRequest;
 import dev.sluice.wire.internal.ReplicaReport;
@@ -344,7 +345,7 @@ public record MetaWiring(
                         checkpoints,
                         world.liveness(),
                         nodeOptions.minReplicaCount())
-                .register(gate);
+                .register(gate, world.commandExecutor());
         LiveNodes live = () -> liveNodes(registry);
         MetaBackupDirectory metaBackups = new MetaBackupDirectory(backupRoot);
         new LoadTargetHandler(
@@ -502,9 +503,11 @@ public record MetaWiring(
         }
 
         @Override
-        public Map<String, List<Integer>> slots() {
+        public Optional<List<Integer>> findSlots(HostPort node) {
             NodeRegistry known = registry.get();
-            return known == null ? Map.of() : known.slots();
+            return known == null || known.isDead(node)
+                    ? Optional.empty()
+                    : known.lastBeat(node).map(Beat::getSlots);
         }
 
         @Override

@@ -94,7 +94,8 @@ public record PlainErrors(List<String> arguments) implements UnaryOperator<Strin
                 .map(hint -> hint.group(1) + message.substring(hint.end()))
                 .orElse(message);
         if (text.equals(message) && !namesCause(text)) {
-            text = "the request (" + text + ") failed: " + cause(code);
+            text = "the request (" + text + ") failed: "
+                    + (code == ErrorCode.ERR_UNKNOWN ? spelledOut(failure.group(1)) : cause(code));
         }
         text = text.replaceFirst("^.*? at (meta servers \\[.*?]): ", "the request to the $1 failed: ");
         String step = nextStep(code, text);
@@ -133,8 +134,11 @@ public record PlainErrors(List<String> arguments) implements UnaryOperator<Strin
     }
 
     private static String cause(ErrorCode code) {
-        return CAUSES.getOrDefault(
-                code, code.name().substring("ERR_".length()).replace('_', ' ').toLowerCase(Locale.ROOT));
+        return CAUSES.getOrDefault(code, spelledOut(code.name()));
+    }
+
+    private static String spelledOut(String code) {
+        return code.substring("ERR_".length()).replace('_', ' ').toLowerCase(Locale.ROOT);
     }
 
     /** Says why a server has not answered, for a line that names the server and the request already. */

@@ -5,10 +5,12 @@ import dev.sluice.common.text.TerminalWriter;
 import java.io.PrintWriter;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
  * Renders progress. On a terminal new lines replace the previous ones. Elsewhere lines are appended, and only when a step or an
@@ -27,6 +29,21 @@ public final class ProgressDisplay implements AutoCloseable {
     private volatile long shownAtMs;
     private @Nullable Object lastStep;
     private List<String> onScreen = List.of();
+
+    /** Ctrl-C ends the process, and would leave the shell's prompt at the end of a block's last line. */
+    private static final class OnExit {
+        static volatile @Nullable ProgressDisplay last;
+
+        static {
+            try {
+                Runtime.getRuntime()
+                        .addShutdownHook(new Thread(
+                                () -> Optional.ofNullable(last).ifPresent(ProgressDisplay::close), "end-line"));
+            } catch (IllegalStateException e) {
+                LoggerFactory.getLogger(ProgressDisplay.class).debug("The process is exiting already", e);
+            }
+        }
+    }
 
     public ProgressDisplay(PrintWriter out, boolean isTerminal) {
         this(out, isTerminal, Screen::current);
@@ -63,6 +80,7 @@ public final class ProgressDisplay implements AutoCloseable {
 
     /** Shows lines that are laid out for the present size of the terminal. */
     public synchronized void draw(Function<Screen, List<String>> layout) {
+        OnExit.last = this;
         render(layout.apply(screens.get()));
     }
 

@@ -120,7 +120,7 @@ public record StatusView(ClusterStatus status, Screen screen, ZoneId zone) {
 
     private List<String> head() {
         List<String> lines = new ArrayList<>(screen.wrap("", status.summary(), 2 * TEXT_LINES_MAX));
-        List<String> problems = status.problems().stream()
+        List<String> problems = Stream.concat(status.problems().stream(), status.restrictions().stream())
                 .flatMap(problem -> screen.wrap("  - ", problem, TEXT_LINES_MAX).stream())
                 .toList();
         lines.addAll(problems.subList(0, Math.min(problems.size(), screen.rows() / 3)));

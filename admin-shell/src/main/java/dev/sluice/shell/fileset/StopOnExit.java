@@ -21,20 +21,11 @@ public final class StopOnExit implements AutoCloseable {
 
     /** Installs a shutdown hook that triggers {@code stop}. */
     public StopOnExit(StopSignal stop) {
-        this(stop::stop, CLEAN_UP_SECONDS_MAX, "the command did not stop in time; temporary files may remain");
-    }
-
-    /** For a command that only has a line on the terminal to end. */
-    public static StopOnExit briefly(Runnable stop) {
-        return new StopOnExit(stop, 1, "");
-    }
-
-    private StopOnExit(Runnable stop, long secondsMax, String ifLate) {
         hook = new Thread(
                 () -> {
-                    stop.run();
+                    stop.stop();
                     EXITING.stop();
-                    awaitEnd(secondsMax, ifLate);
+                    awaitEnd();
                 },
                 "stop-on-exit");
         Runtime.getRuntime().addShutdownHook(hook);
@@ -55,10 +46,10 @@ public final class StopOnExit implements AutoCloseable {
         }
     }
 
-    private void awaitEnd(long secondsMax, String ifLate) {
+    private void awaitEnd() {
         try {
-            if (!ended.await(secondsMax, TimeUnit.SECONDS)) {
-                System.err.println(ifLate);
+            if (!ended.await(CLEAN_UP_SECONDS_MAX, TimeUnit.SECONDS)) {
+                System.err.println("the command did not stop in time; temporary files may remain");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -237,7 +237,7 @@ public final class LoadCommand implements Callable<Integer>, OptionGroups {
         if (build.isPreview()) {
             return build.preview(input, storeArgs);
         }
-        RunConsole terminal = new RunConsole(spec.commandLine().getErr());
+        RunConsole terminal = new RunConsole(spec.commandLine().getErr(), isJson);
         InputWatch inputWatch = new InputWatch(mode.equalsIgnoreCase("replace"), terminal, clock);
         LoadReport report = new LoadReport(
                 spec.commandLine().getOut(),
@@ -292,7 +292,7 @@ public final class LoadCommand implements Callable<Integer>, OptionGroups {
         boolean asksForJson =
                 arguments.stream().takeWhile(word -> !word.equals("--")).anyMatch(Set.of("-j", "--json")::contains);
         if (asksForJson && command.getCommand() instanceof LoadCommand) {
-            new LoadReport(command.getOut(), new RunConsole(command.getErr()), () -> false, true, "", "")
+            new LoadReport(command.getOut(), new RunConsole(command.getErr(), true), () -> false, true, "", "")
                     .failureInJson(
                             new LoadFailure(LoadFailure.Kind.USAGE, String.valueOf(wrongUse.getMessage()), wrongUse));
         }

@@ -65,7 +65,7 @@ record LoadWatch(RetryingCluster cluster, LoadSettings settings, RunConsole term
             }
             if (status.isEnded()) {
                 if (status.status() == BulkLoadStatus.BLS_SUCCEED) {
-                    if (block == null) {
+                    if (!terminal.isForPeople()) {
                         LoadView.reportWrites(status, terminal::say, terminal::warn);
                     } else {
                         terminal.display().clear();
@@ -100,7 +100,7 @@ record LoadWatch(RetryingCluster cluster, LoadSettings settings, RunConsole term
                         : failure;
             }
             if (settings.conditions().holds() && status.isHeld()) {
-                if (block != null) {
+                if (terminal.isForPeople()) {
                     terminal.summary().clear();
                     terminal.summary().addAll(LoadSummary.ofHeld(cluster.admin(), status));
                 }

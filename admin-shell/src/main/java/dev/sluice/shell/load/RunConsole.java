@@ -23,17 +23,24 @@ record RunConsole(
         StopSignal stop,
         long startMs,
         Set<String> warnings,
-        List<String> summary) {
+        List<String> summary,
+        boolean isJson) {
     private static final Clock CLOCK = new SystemClock();
 
-    RunConsole(PrintWriter err) {
+    RunConsole(PrintWriter err, boolean isJson) {
         this(
                 err,
                 new ProgressDisplay(err, ConsoleCheck.isTerminal() && !ConsoleCheck.areErrorsRedirected()),
                 new StopSignal(),
                 CLOCK.nowMs(),
                 new LinkedHashSet<>(),
-                new ArrayList<>());
+                new ArrayList<>(),
+                isJson);
+    }
+
+    /** True if a person reads the result. */
+    boolean isForPeople() {
+        return display.isTerminal() && !isJson;
     }
 
     long elapsedMs() {

@@ -10,7 +10,6 @@ import dev.sluice.common.text.TerminalWriter;
 import dev.sluice.common.view.TextTable;
 import dev.sluice.shell.cli.PlainErrors;
 import dev.sluice.shell.cli.ShellFailure;
-import dev.sluice.shell.fileset.StopOnExit;
 import java.io.PrintWriter;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -134,11 +133,6 @@ public final class ShellSession {
 
     public InterruptSignal interruption() {
         return interruption;
-    }
-
-    /** Lets Ctrl-C end a watch's last line before the process exits, so that the prompt starts a new one. Null without a terminal. */
-    public @Nullable StopOnExit interruptOnExit() {
-        return live ? StopOnExit.briefly(interruption::raise) : null;
     }
 
     public boolean json(JsonOption asked) {

@@ -2,7 +2,6 @@ package dev.sluice.shell.session;
 
 import dev.sluice.shell.display.ProgressDisplay;
 import dev.sluice.shell.display.WorkView;
-import dev.sluice.shell.fileset.StopOnExit;
 import java.io.PrintWriter;
 import java.io.Writer;
 import java.util.function.BiConsumer;
@@ -30,8 +29,7 @@ public final class Watch {
             BiConsumer<S, ProgressDisplay> view) {
         session.interruption().reset();
         PrintWriter out = session.json(json) ? new PrintWriter(Writer.nullWriter()) : session.out();
-        try (StopOnExit ignored = session.interruptOnExit();
-                ProgressDisplay display = new ProgressDisplay(out, session.isLive())) {
+        try (ProgressDisplay display = new ProgressDisplay(out, session.isLive())) {
             int queries = 0;
             while (true) {
                 S status = query.get();

@@ -28,6 +28,7 @@ final class PlainErrorsTest {
                 .startsWith("ERROR: The request (drop app 'a') failed: permission denied. Ask an administrator");
         assertThat(plain.apply("WARNING: cannot check: ERR_ACL_DENY: list apps"))
                 .isEqualTo("WARNING: cannot check: permission denied: list apps");
+        assertThat(plain.apply("ERROR: ERR_OF_A_LATER_RELEASE: list apps")).endsWith("failed: of a later release.");
         for (ErrorCode code : ErrorCode.values()) {
             assertThat(plain.apply("ERROR: " + code + ": list apps"))
                     .startsWith("ERROR: The request (list apps) failed: ")

@@ -49,6 +49,9 @@ final class FakeFacts implements StatusSource {
     String input = "/exports/users/2027-01-04";
     boolean isObserver = true;
 
+    @Nullable
+    String appName;
+
     FakeFacts(int serverCount) {
         for (int i = 0; i < serverCount; i++) {
             servers.add(server(i, null, false));
@@ -144,6 +147,11 @@ final class FakeFacts implements StatusSource {
     @Override
     public Map<String, String> cluster() {
         return cluster;
+    }
+
+    @Override
+    public @Nullable String appName() {
+        return appName;
     }
 
     @Override

@@ -48,10 +48,11 @@ class StatusViewTest {
     void anAppShowsItsInputAndKeepsUsersTextsAsText() {
         cluster.columns = List.of("city", "\u001b[31m<b>");
         cluster.input = "/exports/a\nb";
+        cluster.appName = "users";
 
         assertThat(String.join("\n", view(USUAL).ofApp(cluster.status().apps().get(0), "an empty app")))
                 .isEqualTo("""
-                Cluster shop is healthy. All data is readable and writable.
+                For app 'users', cluster shop is healthy. Its data is readable and writable.
 
                   app          users: healthy, 1 of 1 partition with 3 replicas
                   records      40,112,090 records
@@ -165,7 +166,8 @@ class StatusViewTest {
         ClusterStatus status = cluster.status();
 
         assertThat(status.health()).isEqualTo(health);
-        assertThat(status.problems()).anyMatch(line -> line.contains(problem));
+        assertThat(health.equals("restricted") ? status.restrictions() : status.problems())
+                .anyMatch(line -> line.contains(problem));
         assertThat(status.summary()).contains(availability).doesNotContain("healthy");
     }
 

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 final class FileFingerprinterTest {
-    private final RunConsole terminal = new RunConsole(new PrintWriter(Writer.nullWriter()));
+    private final RunConsole terminal = new RunConsole(new PrintWriter(Writer.nullWriter()), false);
 
     @TempDir
     private Path directory;

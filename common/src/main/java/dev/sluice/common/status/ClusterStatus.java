@@ -12,11 +12,12 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The state of a cluster, as far as one user may see it.
+ * The state of a cluster, as far as one user may see it. The status of one app judges and counts only that app.
  *
  * @param health {@code healthy}; {@code restricted} if requests or loads are blocked on purpose; {@code degraded}; or {@code unavailable} if
  *     a partition cannot be read or written
  * @param summary the health and what is still available, in sentences
+ * @param restrictions what is blocked on purpose
  * @param cluster as {@code cluster_info} shows it
  * @param work the running and the last loads and app checkpoints
  */
@@ -24,6 +25,7 @@ public record ClusterStatus(
         String health,
         String summary,
         List<String> problems,
+        List<String> restrictions,
         Map<String, String> cluster,
         List<MetaServer> metaServers,
         List<ServerStatus> nodes,

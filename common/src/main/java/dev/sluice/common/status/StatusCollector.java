@@ -62,8 +62,9 @@ public final class StatusCollector {
         verdict.judgeApps(apps, work);
         return new ClusterStatus(
                 verdict.health(),
-                verdict.summary(cluster, source.isObserver(), apps),
+                verdict.summary(cluster, source, apps),
                 verdict.problems(),
+                verdict.restrictions(),
                 cluster,
                 metaServers,
                 nodes,

@@ -15,6 +15,10 @@ import org.jspecify.annotations.Nullable;
 public interface StatusSource {
     Map<String, String> cluster();
 
+    /** Null unless the status is about one app. */
+    @Nullable
+    String appName();
+
     /** False if the user may see only some apps, and no servers. */
     boolean isObserver();
 

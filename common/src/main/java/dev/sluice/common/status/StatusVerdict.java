@@ -10,7 +10,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Lists everything that is not healthy, and sums it up. A cluster is healthy only if that list is empty. */
+/** Lists everything that is not healthy, and sums it up. A cluster is healthy only without problems and restrictions. */
 final class StatusVerdict {
     private static final Set<String> LEVELS_THAT_REPAIR = Set.of("steady", "lively");
     private static final int LINES_OF_A_KIND_MAX = 3;
@@ -131,7 +131,11 @@ final class StatusVerdict {
     }
 
     List<String> problems() {
-        return Stream.concat(faults.stream(), restrictions.stream()).toList();
+        return faults;
+    }
+
+    List<String> restrictions() {
+        return restrictions;
     }
 
     String health() {
@@ -141,9 +145,9 @@ final class StatusVerdict {
         return restrictions.isEmpty() ? "healthy" : "restricted";
     }
 
-    String summary(Map<String, String> cluster, boolean isObserver, List<AppSummary> apps) {
+    String summary(Map<String, String> cluster, StatusSource source, List<AppSummary> apps) {
         String name = cluster.getOrDefault("cluster_name", "");
-        if (!isObserver && apps.isEmpty()) {
+        if (!source.isObserver() && apps.isEmpty()) {
             return "Cluster " + name + " answers, but you may not see its servers or list any of its apps.";
         }
         String condition = switch (health()) {
@@ -152,14 +156,17 @@ final class StatusVerdict {
             default -> health();
         };
         String format = cluster.getOrDefault("format", "");
-        return (isObserver ? "Cluster " + name : "Your part of cluster " + name) + " is " + condition + ". "
-                + describeAvailability(apps)
+        String subject = source.appName() != null
+                ? "For app '" + source.appName() + "', cluster "
+                : source.isObserver() ? "Cluster " : "Your part of cluster ";
+        return subject + name + " is " + condition + ". "
+                + describeAvailability(apps, source.appName() != null || !source.isObserver() ? "Its data" : "All data")
                 + (format.matches("\\d*")
                         ? ""
                         : " An upgrade is unfinished: the cluster writes format " + format + ".");
     }
 
-    private String describeAvailability(List<AppSummary> apps) {
+    private String describeAvailability(List<AppSummary> apps, String data) {
         List<String> unreadable = apps.stream()
                 .filter(app -> app.unreadable() > 0 || app.blocksReads())
                 .map(AppSummary::name)
@@ -173,8 +180,8 @@ final class StatusVerdict {
                     + (unreadable.size() < apps.size() ? " The other apps are readable." : "");
         }
         if (!unwritable.isEmpty()) {
-            return "All data is readable, but some writes fail in " + SharedNotes.abbreviate(unwritable) + ".";
+            return data + " is readable, but some writes fail in " + SharedNotes.abbreviate(unwritable) + ".";
         }
-        return apps.isEmpty() ? "It has no apps yet." : "All data is readable and writable.";
+        return apps.isEmpty() ? "It has no apps yet." : data + " is readable and writable.";
     }
 }

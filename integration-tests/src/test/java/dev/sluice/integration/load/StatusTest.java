@@ -10,6 +10,11 @@ import dev.sluice.client.LoadConditions;
 import dev.sluice.client.OperationTracker;
 import dev.sluice.client.SluiceClient;
 import dev.sluice.common.command.JsonText;
+import dev.sluice.common.rpc.AdminRpcs;
+import dev.sluice.common.rpc.RequestHeader;
+import dev.sluice.common.rpc.RpcLimits;
+import dev.sluice.common.rpc.client.NettyRpcClient;
+import dev.sluice.common.rpc.transport.RpcIo;
 import dev.sluice.common.status.Slots;
 import dev.sluice.common.text.Launcher;
 import dev.sluice.dist.Sluice;
@@ -22,12 +27,14 @@ import dev.sluice.wire.bulkload.BulkLoadControlType;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.ExportCheck;
 import dev.sluice.wire.bulkload.LoadMode;
+import dev.sluice.wire.bulkload.QueryBulkLoadRequest;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -103,7 +110,9 @@ final class StatusTest {
                 .contains("To publish it: sluice publish_bulk_load --app merged --meta");
         cluster.control("merged", BulkLoadControlType.BLC_CANCEL);
         cluster.awaitEnd("merged", BulkLoadStatus.BLS_CANCELED);
-        loadInPipe(table("last.csv", 1), "--app=merged");
+        assertThat(loadInTerminal(table("last.csv", 1), "--app=merged", "--json"))
+                .contains("found no client writes", "\"result\":\"loaded\"")
+                .doesNotContain("Merged ");
 
         assertThat(terminal("status merged"))
                 .contains("50 records in the largest of 4 loads", "age, city", "/50.csv", "no previous generation");
@@ -146,9 +155,41 @@ final class StatusTest {
                         new ExportCheck().setInput("s3://ada:hunter2@bucket/users?X-Amz-Signature=hunter2"));
         cluster.awaitEnd("signed", BulkLoadStatus.BLS_SUCCEED);
 
+        new OperationTracker(cluster.client().admin())
+                .start(
+                        cluster.source("signed", LoadMode.MERGE),
+                        LoadConditions.none(),
+                        new ExportCheck().setInput("unbounded".repeat(1_000)));
+        cluster.awaitEnd("signed", BulkLoadStatus.BLS_SUCCEED);
+
         assertThat(terminal("load_history --app signed"))
                 .contains("bucket/users")
-                .doesNotContain("hunter2");
+                .doesNotContain("hunter2", "unbounded");
+    }
+
+    @Test
+    void aLoadTellsOnlyTheSlotsOfItsOwnServers() throws Exception {
+        cluster.client().admin().createApp("single", 1, 1, Map.of(), true);
+        cluster.buildSet("single", 1, 1, "v");
+        new OperationTracker(cluster.client().admin())
+                .startLoad(
+                        cluster.source("single", LoadMode.MERGE),
+                        LoadConditions.none().withHold());
+
+        try (RpcIo io = RpcIo.start("slots", 1);
+                NettyRpcClient rpc = new NettyRpcClient(io, null, RpcLimits.DEFAULT, null)) {
+            QueryBulkLoadRequest request = new QueryBulkLoadRequest("single").setWantsSlots(true);
+            assertThat(rpc.call(
+                                    cluster.metaServer(),
+                                    AdminRpcs.QUERY_BULK_LOAD_STATUS,
+                                    RequestHeader.toServer(30_000),
+                                    request)
+                            .join()
+                            .getDetails()
+                            .getSlots())
+                    .hasSize(1);
+        }
+        cluster.control("single", BulkLoadControlType.BLC_CANCEL);
     }
 
     @Test

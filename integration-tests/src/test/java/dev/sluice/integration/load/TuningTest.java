@@ -25,6 +25,8 @@ import dev.sluice.wire.bulkload.LoadMode;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -103,6 +105,12 @@ final class TuningTest {
         assertThat(shell(1, "create wide -p 32")).contains("16");
         shell(0, "meta_backup");
         cluster.loseMeta();
+        await().ignoreExceptions()
+                .untilAsserted(() -> assertThat(URI.create("http://" + cluster.metaServer() + "/ui/state")
+                                .toURL()
+                                .openStream())
+                        .asString(StandardCharsets.UTF_8)
+                        .contains("waiting for the command 'recover'"));
         await().atMost(1, TimeUnit.MINUTES)
                 .untilAsserted(() -> shell(
                         0,

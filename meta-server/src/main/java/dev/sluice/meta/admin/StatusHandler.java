@@ -35,21 +35,23 @@ import dev.sluice.wire.admin.PatternMatchType;
 import dev.sluice.wire.admin.QueryConfigRequest;
 import dev.sluice.wire.admin.QueryConfigResponse;
 import dev.sluice.wire.admin.QueryPlacementResponse;
-import dev.sluice.wire.admin.QueryStatusRequest;
 import dev.sluice.wire.admin.QueryStatusResponse;
 import dev.sluice.wire.bulkload.LoadHistoryItem;
 import dev.sluice.wire.bulkload.QueryBulkLoadRequest;
 import dev.sluice.wire.bulkload.QueryBulkLoadResponse;
 import dev.sluice.wire.internal.Beat;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers the status query on the leader's event loop, from the same facts as the single queries.
+ * Answers the status query, from the same facts as the single queries.
  *
  * @param metaServers whether each member of the meta group is alive
  */
@@ -64,32 +66,96 @@ public record StatusHandler(
         CheckpointDriver checkpoints,
         Supplier<Map<HostPort, Boolean>> metaServers,
         int minReplicaCount) {
-    public void register(LeaderGate gate) {
+    public void register(LeaderGate gate, Executor executor) {
         // Otherwise every server would be down for a moment after an election.
         gate.delayedUntil(partitions::whenNodesRegistered)
-                .readOnLoopFor(
+                .readOnLoopThen(
                         AdminRpcs.QUERY_STATUS,
-                        caller -> (state, request) -> answer(state, caller, request),
+                        caller -> (state, request) -> gather(state, caller, request.getAppName()),
+                        facts -> reply(ErrorCode.ERR_OK)
+                                .setJson(StatusCollector.collect(facts).json()),
+                        executor,
                         StatusHandler::reply);
     }
 
-    private QueryStatusResponse answer(MetaState state, Caller caller, QueryStatusRequest request) {
-        ClusterStatus status = StatusCollector.collect(new Facts(
-                this, state, caller, request.getAppName(), leader.clock().medianMs()));
-        return reply(ErrorCode.ERR_OK).setJson(status.json());
+    /** Takes the facts that only the event loop may read. */
+    private Facts gather(MetaState state, Caller caller, @Nullable String appName) {
+        long nowMs = leader.clock().medianMs();
+        boolean isObserver = caller.permissions().has(Right.OBSERVE);
+        ListAppsRequest request =
+                new ListAppsRequest().setStatus(AppStatus.AS_AVAILABLE).setMayBeEmpty(true);
+        if (appName != null) {
+            request.setAppNamePattern(appName).setMatchType(PatternMatchType.PMT_MATCH_EXACT);
+        }
+        Facts facts = new Facts(
+                this,
+                state,
+                isObserver,
+                appName,
+                nowMs,
+                AppList.answer(state, request, caller.permissions(), partitions, nowMs)
+                        .getInfos(),
+                registry.livenessByNode().entrySet().stream()
+                        .map(node -> describe(node.getKey(), node.getValue(), nowMs))
+                        .toList(),
+                isObserver ? placement.query(state) : new QueryPlacementResponse(),
+                new HashMap<>(),
+                new HashMap<>());
+        for (AppInfo app : facts.apps) {
+            facts.loads.put(
+                    app.getAppId(),
+                    loads.query(state, caller, new QueryBulkLoadRequest(app.getAppName()).setWantsSlots(true)));
+            state.findCheckpointRun(app.getAppId())
+                    .ifPresent(run -> facts.checkpoints.put(app.getAppId(), checkpoints.describe(state, run)));
+        }
+        return facts;
+    }
+
+    private ServerStatus describe(HostPort node, NodeLiveness liveness, long nowMs) {
+        Optional<Beat> heard = registry.lastBeat(node);
+        long silentMs = registry.silentMs(node);
+        boolean isLive = liveness == NodeLiveness.LIVE;
+        Beat beat = heard.filter(any -> isLive).orElseGet(Beat::new);
+        NodeRegistry.DiskSpace space = registry.diskSpace(node);
+        return new ServerStatus(
+                node.toString(),
+                isLive,
+                switch (liveness) {
+                    case LIVE -> "up";
+                    case ARRIVING -> "starting";
+                    case SILENT -> "not responding";
+                    case DEAD -> "down for " + (heard.isPresent() ? "" : "over ") + CountFormat.age(silentMs / 1000);
+                },
+                isLive || heard.isEmpty() ? null : nowMs - silentMs,
+                "",
+                "",
+                0,
+                0,
+                isLive && space.capacityBytes() > 0
+                        ? new ServerStatus.Disk(space.capacityBytes(), (int)
+                                Math.round(100 - 100.0 * space.availableBytes() / space.capacityBytes()))
+                        : null,
+                Slots.of(beat.getSlots()),
+                beat.getFullDisk(),
+                beat.isDeniesClients());
     }
 
     private static QueryStatusResponse reply(ErrorCode error) {
         return new QueryStatusResponse().setErr(Wire.error(error));
     }
 
-    /** @param appName null for all apps */
     private record Facts(
             StatusHandler server,
             MetaState state,
-            Caller caller,
+            boolean isObserver,
             @Nullable String appName,
-            long nowMs) implements StatusSource {
+            long nowMs,
+            List<AppInfo> apps,
+            List<ServerStatus> servers,
+            QueryPlacementResponse placement,
+            Map<Integer, QueryBulkLoadResponse> loads,
+            Map<Integer, BackupItem> checkpoints)
+            implements StatusSource {
         @Override
         public Map<String, String> cluster() {
             ClusterInfoResponse info = server.admin.clusterInfo(state);
@@ -98,11 +164,6 @@ public record StatusHandler(
                 cluster.put(info.getKeys().get(i), info.getValues().get(i));
             }
             return cluster;
-        }
-
-        @Override
-        public boolean isObserver() {
-            return caller.permissions().has(Right.OBSERVE);
         }
 
         @Override
@@ -118,59 +179,6 @@ public record StatusHandler(
         }
 
         @Override
-        public List<ServerStatus> servers() {
-            return server.registry.livenessByNode().entrySet().stream()
-                    .map(node -> describe(node.getKey(), node.getValue()))
-                    .toList();
-        }
-
-        private ServerStatus describe(HostPort node, NodeLiveness liveness) {
-            Optional<Beat> heard = server.registry.lastBeat(node);
-            long silentMs = server.registry.silentMs(node);
-            boolean isLive = liveness == NodeLiveness.LIVE;
-            Beat beat = heard.filter(any -> isLive).orElseGet(Beat::new);
-            NodeRegistry.DiskSpace space = server.registry.diskSpace(node);
-            return new ServerStatus(
-                    node.toString(),
-                    isLive,
-                    switch (liveness) {
-                        case LIVE -> "up";
-                        case ARRIVING -> "starting";
-                        case SILENT -> "not responding";
-                        case DEAD ->
-                            "down for " + (heard.isPresent() ? "" : "over ") + CountFormat.age(silentMs / 1000);
-                    },
-                    isLive || heard.isEmpty() ? null : nowMs - silentMs,
-                    "",
-                    "",
-                    0,
-                    0,
-                    isLive && space.capacityBytes() > 0
-                            ? new ServerStatus.Disk(space.capacityBytes(), (int)
-                                    Math.round(100 - 100.0 * space.availableBytes() / space.capacityBytes()))
-                            : null,
-                    Slots.of(beat.getSlots()),
-                    beat.getFullDisk(),
-                    beat.isDeniesClients());
-        }
-
-        @Override
-        public QueryPlacementResponse placement() {
-            return server.placement.query(state);
-        }
-
-        @Override
-        public List<AppInfo> apps() {
-            ListAppsRequest request =
-                    new ListAppsRequest().setStatus(AppStatus.AS_AVAILABLE).setMayBeEmpty(true);
-            if (appName != null) {
-                request.setAppNamePattern(appName).setMatchType(PatternMatchType.PMT_MATCH_EXACT);
-            }
-            return AppList.answer(state, request, caller.permissions(), server.partitions, nowMs)
-                    .getInfos();
-        }
-
-        @Override
         public QueryConfigResponse config(AppInfo app) {
             return RoutingQuery.answer(
                     state,
@@ -181,7 +189,7 @@ public record StatusHandler(
 
         @Override
         public QueryBulkLoadResponse load(AppInfo app) {
-            return server.loads.query(state, caller, new QueryBulkLoadRequest(app.getAppName()).setWantsSlots(true));
+            return Objects.requireNonNull(loads.get(app.getAppId()));
         }
 
         @Override
@@ -191,7 +199,7 @@ public record StatusHandler(
 
         @Override
         public Optional<BackupItem> checkpoint(AppInfo app) {
-            return state.findCheckpointRun(app.getAppId()).map(run -> server.checkpoints.describe(state, run));
+            return Optional.ofNullable(checkpoints.get(app.getAppId()));
         }
 
         @Override

@@ -144,12 +144,19 @@ public final class PageRoutes {
             shown.path("work").forEach(work -> flatten((ObjectNode) work, query, refusal.isEmpty()));
         } else if (error == ErrorCode.ERR_FORWARD_TO_OTHERS && leader.get().isPresent()) {
             shown.put("follows", leader.get().map(HostPort::toString).orElse(""));
-        } else {
+        } else if (error == ErrorCode.ERR_FORWARD_TO_OTHERS || error == ErrorCode.ERR_SERVICE_NOT_ACTIVE) {
             // An elected server that has no majority refuses all queries too.
             shown.put("follows", "")
                     .putArray("problems")
                     .add("No meta quorum: this server knows no leader that a majority follows. "
                             + ClusterStatus.NO_QUORUM);
+        } else {
+            shown.put("follows", "")
+                    .putArray("problems")
+                    .add(
+                            error == ErrorCode.ERR_UNDER_RECOVERY
+                                    ? "The meta servers are waiting for the command 'recover'."
+                                    : "The meta leader could not collect the status: see its log.");
         }
         RouteResponse answer = RouteResponse.json(shown);
         return new RouteResponse(

@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.LongFunction;
@@ -126,12 +127,24 @@ public final class LeaderGate {
     /** Like {@link #readOnLoop}, for an answer that depends on its caller. */
     public <Q extends TBase<?, ?>, R extends TBase<?, ?>> LeaderGate readOnLoopFor(
             Rpc<Q, R> rpc, Function<Caller, BiFunction<MetaState, Q, R>> answer, Function<ErrorCode, R> refuse) {
+        return readOnLoopThen(rpc, answer, Function.identity(), Runnable::run, refuse);
+    }
+
+    /** Like {@link #readOnLoopFor}, but the loop only gathers facts, and the executor makes the answer from them. */
+    public <Q extends TBase<?, ?>, F, R extends TBase<?, ?>> LeaderGate readOnLoopThen(
+            Rpc<Q, R> rpc,
+            Function<Caller, BiFunction<MetaState, Q, F>> gather,
+            Function<F, R> answer,
+            Executor executor,
+            Function<ErrorCode, R> refuse) {
         register(rpc, ErrorCode::isOk, refuse, (caller, header, request, responder) -> {
             long endMs = header.knownTimeoutMs() > 0 ? leader.nowMs() + header.knownTimeoutMs() : Long.MAX_VALUE;
             // The retries of clients that have given up must not keep a busy loop busy.
             CompletableFuture<R> answered = leader.query(state -> responder.isDisconnected() || leader.nowMs() > endMs
-                    ? refuse.apply(ErrorCode.ERR_TIMEOUT)
-                    : answer.apply(caller).apply(state, request));
+                            ? Optional.<F>empty()
+                            : Optional.of(gather.apply(caller).apply(state, request)))
+                    .thenApplyAsync(
+                            facts -> facts.map(answer).orElseGet(() -> refuse.apply(ErrorCode.ERR_TIMEOUT)), executor);
             reply(orRefusal(answered, refuse), responder);
         });
         return this;

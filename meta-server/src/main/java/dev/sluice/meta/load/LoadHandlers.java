@@ -52,6 +52,7 @@ import dev.sluice.wire.bulkload.StartBulkLoadRequest;
 import dev.sluice.wire.bulkload.StartBulkLoadResponse;
 import dev.sluice.wire.internal.LoadGoal;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -402,13 +403,24 @@ public final class LoadHandlers {
         QueryBulkLoadResponse reply = withHold(state, load, query.of(load, driver.reportsOf(load), names));
         if (load.phase().goal() != LoadGoal.CLEAN_UP) {
             reply.getDetails()
-                    .setSlots(request.isWantsSlots() ? driver.nodes().slots() : null)
+                    .setSlots(request.isWantsSlots() ? slotsOfMembers(load) : null)
                     .setBlocksWrites(
                             HoldRules.describeBlockedWrites(load).isPresent() && !RestoreEnvs.isInProgress(app.envs()));
         }
         return withWriteOutcome(state, app, load, reply)
                 .setLoadId(load.loadId())
                 .setAppId(app.id());
+    }
+
+    /** Only observers may learn of other servers. */
+    private Map<String, List<Integer>> slotsOfMembers(AppLoad load) {
+        Map<String, List<Integer>> slots = new HashMap<>();
+        load.partitions().stream()
+                .flatMap(partition -> partition.members().stream())
+                .distinct()
+                .forEach(
+                        member -> driver.nodes().findSlots(member).ifPresent(use -> slots.put(member.toString(), use)));
+        return slots;
     }
 
     private QueryBulkLoadResponse withWriteOutcome(

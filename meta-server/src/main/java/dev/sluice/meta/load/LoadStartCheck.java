@@ -52,6 +52,10 @@ import org.slf4j.LoggerFactory;
 final class LoadStartCheck {
     private static final Logger LOG = LoggerFactory.getLogger(LoadStartCheck.class);
     static final String ALLOW_BEHIND_ENV = "rocksdb.allow_ingest_behind";
+
+    /** Redacting takes time on the event loop. Cutting first could hide the end of a password, so a longer input is not recorded. */
+    private static final int INPUT_CHARACTERS_MAX = 1_024;
+
     private static final String VALUE_VERSION_ENV = "value_version";
 
     private final StartBulkLoadRequest request;
@@ -200,7 +204,8 @@ final class LoadStartCheck {
     /** What the history records about the load if it starts now. */
     LoadOrigin origin(MetaState state, String who, Found found, long nowMs) {
         String input = exportCheck().getInput();
-        LoadOrigin given = givenOrigin(who, found, nowMs).withInput(input == null ? null : Secrets.redact(input));
+        LoadOrigin given = givenOrigin(who, found, nowMs)
+                .withInput(input == null || input.length() > INPUT_CHARACTERS_MAX ? null : Secrets.redact(input));
         return found.checkpointEpoch() == 0
                 ? given
                 : given.ofCheckpoint(Restores.checkpointMs(state, found.checkpointEpoch()))

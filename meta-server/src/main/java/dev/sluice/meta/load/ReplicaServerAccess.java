@@ -5,7 +5,6 @@ import dev.sluice.common.HostPort;
 import dev.sluice.wire.internal.AppSize;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -19,9 +18,9 @@ public interface ReplicaServerAccess extends PartitionSizes {
     /** False once the node is dead, so that the load no longer waits for it. */
     boolean isLive(HostPort node);
 
-    /** The use of each live node's download slots, by address. Nodes of earlier releases are missing. */
-    default Map<String, List<Integer>> slots() {
-        return Map.of();
+    /** The use of a live node's download slots; empty for a node of an earlier release. */
+    default Optional<List<Integer>> findSlots(HostPort node) {
+        return Optional.empty();
     }
 
     /** The free disk space that the node last reported; empty before its first report. */

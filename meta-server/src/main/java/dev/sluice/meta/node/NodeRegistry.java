@@ -46,7 +46,6 @@ import dev.sluice.wire.internal.ReplicaReport;
 import dev.sluice.wire.internal.ReplicaRole;
 import dev.sluice.wire.internal.SetAsideCopy;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -262,20 +261,6 @@ public final class NodeRegistry implements StateListener {
     /** The node's last heartbeat to this leader. Must be called on the event loop. */
     public Optional<Beat> lastBeat(HostPort node) {
         return Optional.ofNullable(sessions.get(node)).map(session -> session.lastBeat);
-    }
-
-    /** The use of each live node's download slots, by address. Must be called on the event loop. */
-    public Map<String, List<Integer>> slots() {
-        Map<String, List<Integer>> slots = new HashMap<>();
-        for (NodeSession session : sessions.values()) {
-            Beat beat = session.lastBeat;
-            if (beat != null
-                    && beat.isSetSlots()
-                    && livenessByNode.statuses().get(session.address) == NodeLiveness.LIVE) {
-                slots.put(session.address.toString(), beat.getSlots());
-            }
-        }
-        return slots;
     }
 
     /** How long this leader has not heard from the node. Must be called on the event loop. */

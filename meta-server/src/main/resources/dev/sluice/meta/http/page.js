@@ -266,10 +266,11 @@ function render(state) {
   const alive = servers => servers.filter(server => server.alive).length + " of " + servers.length;
   document.title = "Sluice " + state.cluster.cluster_name;
   text($("#cluster"), state.cluster.cluster_name);
+  const problems = [...state.problems, ...state.restrictions];
   text($("#summary"), `${alive(state.metaServers)} meta servers and ${alive(state.nodes)} replica servers alive, ${counted(state.apps.length, "app")}, `
-    + (state.problems.length ? counted(state.problems.length, "problem") : "all healthy")
+    + (problems.length ? counted(problems.length, "problem") : "all healthy")
     + (state.refusal ? ". Actions are disabled: " + state.refusal : ""));
-  list($("#problems"), state.problems, problem => problem, () => make("li", {class: "text"}), text);
+  list($("#problems"), problems, problem => problem, () => make("li", {class: "text"}), text);
   const running = state.work.filter(work => work.running);
   $("#limit").hidden = !state.maySetLimit;
   $("#slots").placeholder = [...new Set(state.nodes.filter(node => node.slots).map(node => node.slots.limit))].join(", ");

@@ -15,7 +15,6 @@ import dev.sluice.shell.commands.bulkload.PreviousGeneration;
 import dev.sluice.shell.display.ProgressDisplay;
 import dev.sluice.shell.display.Screen;
 import dev.sluice.shell.display.StatusView;
-import dev.sluice.shell.fileset.StopOnExit;
 import dev.sluice.shell.session.MissingApp;
 import dev.sluice.shell.session.SessionCommand;
 import java.time.ZoneOffset;
@@ -67,8 +66,7 @@ final class StatusCommand extends SessionCommand {
         rollback = null;
         session.interruption().reset();
         boolean redraws = session.isForPeople(json);
-        try (StopOnExit ignored = session.interruptOnExit();
-                ProgressDisplay display = new ProgressDisplay(session.out(), redraws)) {
+        try (ProgressDisplay display = new ProgressDisplay(session.out(), redraws)) {
             for (int refresh = 0; ; refresh++) {
                 Shown shown = query(refresh);
                 if (session.json(json)) {
@@ -82,10 +80,12 @@ final class StatusCommand extends SessionCommand {
                     lines.addAll(watch ? List.of("") : List.of());
                     lines.forEach(display::println);
                 }
-                if (!watch
-                        || StandardOutput.hasFailed(session.out())
-                        || session.interruption().await(REFRESH_MS)) {
+                if (!watch) {
                     return shown.isFine() ? ExitCodes.DONE : ExitCodes.FAILED;
+                }
+                if (StandardOutput.hasFailed(session.out())
+                        || session.interruption().await(REFRESH_MS)) {
+                    return ExitCodes.FAILED;
                 }
             }
         }
@@ -137,7 +137,7 @@ final class StatusCommand extends SessionCommand {
                         .orElse(server.getKey() + " is up, but knows no leader that answers"))
                 .toList();
         ClusterStatus status = new ClusterStatus(
-                "unavailable", summary, details, Map.of(), List.of(), List.of(), List.of(), List.of());
+                "unavailable", summary, details, List.of(), Map.of(), List.of(), List.of(), List.of(), List.of());
         return new Shown(
                 false,
                 ClusterStatus.toJson(status),
