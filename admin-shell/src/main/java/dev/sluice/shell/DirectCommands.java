@@ -42,7 +42,7 @@ public final class DirectCommands {
 
     private DirectCommands(PrintWriter out, PrintWriter err, Predicate<String> isWanted) {
         shell = new Shell(
-                new ShellSession(null, out, err, false, ConsoleCheck.isTerminal(), LocalTimeZone.get()), isWanted);
+                new ShellSession(null, out, err, false, ConsoleCheck.hasScreen(), LocalTimeZone.get()), isWanted);
         CommandLine root = shell.commands().setCommandName("sluice");
         List<OptionSpec> shared = CommandSpec.forAnnotatedObject(connection).options();
         shell.topics().forEach((topic, all) -> {

@@ -57,8 +57,7 @@ public final class ShellCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         try (SluiceClient client = connection.connect()) {
-            boolean terminal = ConsoleCheck.isTerminal();
-            if (commands.isEmpty() && terminal) {
+            if (commands.isEmpty() && ConsoleCheck.isTerminal()) {
                 return Prompt.run(client, app, json, history);
             }
             ShellSession session = new ShellSession(
@@ -66,7 +65,7 @@ public final class ShellCommand implements Callable<Integer> {
                     spec.commandLine().getOut(),
                     spec.commandLine().getErr(),
                     json,
-                    terminal,
+                    ConsoleCheck.hasScreen(),
                     LocalTimeZone.get());
             session.use(app, 0);
             Shell shell = new Shell(session);

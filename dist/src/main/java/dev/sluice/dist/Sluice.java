@@ -239,7 +239,7 @@ public final class Sluice {
     private static final class Execution implements CommandLine.IExecutionStrategy {
         @Override
         public int execute(CommandLine.ParseResult parsed) {
-            if (PlainErrors.isForPeople(parsed, ConsoleCheck.isTerminal())) {
+            if (PlainErrors.isForPeople(parsed, ConsoleCheck.hasScreen())) {
                 TerminalWriter.reword(
                         parsed.commandSpec().commandLine().getErr(), new PlainErrors(parsed.expandedArgs()));
             }

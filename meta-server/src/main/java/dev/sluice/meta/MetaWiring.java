@@ -342,7 +342,7 @@ public record MetaWiring(
                         placement,
                         loadHandlers,
                         loads,
-                        checkpoints,
+                        checkpoints::describe,
                         world.liveness(),
                         nodeOptions.minReplicaCount())
                 .register(gate, world.commandExecutor());

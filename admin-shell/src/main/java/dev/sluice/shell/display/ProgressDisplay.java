@@ -2,11 +2,13 @@ package dev.sluice.shell.display;
 
 import dev.sluice.common.text.ControlCharacters;
 import dev.sluice.common.text.TerminalWriter;
+import dev.sluice.shell.cli.ConsoleCheck;
 import java.io.PrintWriter;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -21,10 +23,12 @@ public final class ProgressDisplay implements AutoCloseable {
     private static final long PLAIN_INTERVAL_MS = 10_000;
 
     private static final String ERASE_BELOW = "\u001b[J";
+    private static final String ERASE_LINE = "\u001b[K";
 
     private final PrintWriter out;
     private final boolean isTerminal;
     private final Supplier<Screen> screens;
+    private final BooleanSupplier isInBackground;
     private final Set<String> topics = new HashSet<>();
     private volatile long shownAtMs;
     private @Nullable Object lastStep;
@@ -46,10 +50,11 @@ public final class ProgressDisplay implements AutoCloseable {
     }
 
     public ProgressDisplay(PrintWriter out, boolean isTerminal) {
-        this(out, isTerminal, Screen::current);
+        this(out, isTerminal, Screen::current, ConsoleCheck::isInBackground);
     }
 
-    ProgressDisplay(PrintWriter out, boolean isTerminal, Supplier<Screen> screens) {
+    ProgressDisplay(PrintWriter out, boolean isTerminal, Supplier<Screen> screens, BooleanSupplier isInBackground) {
+        this.isInBackground = isInBackground;
         this.screens = screens;
         this.out = out;
         this.isTerminal = isTerminal;
@@ -99,7 +104,10 @@ public final class ProgressDisplay implements AutoCloseable {
     }
 
     private void render(List<String> given) {
-        if (isTerminal) {
+        if (isTerminal && isInBackground.getAsBoolean()) {
+            // The shell's prompt owns the screen.
+            onScreen = List.of();
+        } else if (isTerminal) {
             Screen screen = screens.get();
             List<String> lines =
                     given.stream().limit(screen.rows()).map(screen::cut).toList();
@@ -125,7 +133,15 @@ public final class ProgressDisplay implements AutoCloseable {
         int rows = onScreen.stream()
                 .mapToInt(line -> 1 + Math.max(0, Screen.width(line) - 1) / screen.columns())
                 .sum();
-        return rows == 0 ? "" : "\r" + (rows > 1 ? "\u001b[" + (rows - 1) + "A" : "") + ERASE_BELOW;
+        if (rows <= 1) {
+            return rows == 0 ? "" : "\r" + ERASE_LINE;
+        }
+        // Erasing from the top row of a screen makes tmux copy that screen to its history.
+        return "\r" + (rows > 2 ? up(rows - 2) : "") + ERASE_BELOW + up(1) + ERASE_LINE;
+    }
+
+    private static String up(int rows) {
+        return "\u001b[" + rows + "A";
     }
 
     /** Removes the progress from a terminal. */

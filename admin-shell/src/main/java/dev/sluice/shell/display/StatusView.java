@@ -93,7 +93,12 @@ public record StatusView(ClusterStatus status, Screen screen, ZoneId zone) {
                         : CountFormat.bytes(app.diskBytes()) + " on all replicas"
                                 + (app.quotaPercent() == null ? "" : ", " + app.quotaPercent() + " % of its quota"));
         add.accept("data age", age(app));
-        add.accept("input", served == null || served.base() == null ? "" : describeInput(served.base(), zone));
+        if (served != null && served.base() != null) {
+            add.accept(
+                    "input",
+                    describeInput(served.base(), zone)
+                            + (served.merges() > 0 ? ", and " + CountFormat.of(served.merges(), "merge") : ""));
+        }
         app.loads().stream().findFirst().ifPresent(load -> add.accept("last load", describe(app.name(), load, served)));
         add.accept("rollback to", rollback);
         AppSummary.Backup backup = app.lastBackup();
@@ -244,13 +249,11 @@ public record StatusView(ClusterStatus status, Screen screen, ZoneId zone) {
     private String describe(String app, PastLoad load, AppSummary.@Nullable Served served) {
         boolean isBase =
                 served != null && served.base() != null && served.base().id() == load.id();
-        return load.mode() + (isBase ? "" : (load.mode().equals("rollback") ? " to " : " of ") + load.input()) + " at "
-                + DisplayFormats.minute(load.startedMs(), zone) + ", " + load.state()
-                + (status.findRunning(app)
-                                .filter(work -> work.id() == load.id())
-                                .isPresent()
-                        ? " for "
-                        : " after ") + DisplayFormats.duration(load.durationMs() / 1000)
+        boolean isRunning =
+                status.findRunning(app).filter(work -> work.id() == load.id()).isPresent();
+        return load.mode() + " at " + DisplayFormats.minute(load.startedMs(), zone) + ", " + load.state()
+                + (isRunning ? "" : " after " + DisplayFormats.duration(load.durationMs() / 1000))
+                + (isBase ? "" : (load.mode().equals("rollback") ? ", to " : ", from ") + load.input())
                 + (load.failed() ? ": " + load.message() : "");
     }
 

@@ -48,11 +48,12 @@ public final class WorkView implements Consumer<Progress> {
     static List<String> lines(
             String app, Progress progress, int percent, List<String> sentences, Screen screen, int rows) {
         int rowsMax = Math.max(1, Math.min(rows, ROWS_MAX));
-        List<String> notes = sentences.stream()
-                .flatMap(note -> screen.wrap("  ", note, LINES_OF_A_NOTE_MAX).stream())
-                .toList();
         // A few servers are worth more than the last notes.
-        notes = notes.subList(0, Math.min(notes.size(), Math.max(rowsMax / 3, rowsMax - 8)));
+        int noteRows = Math.max(rowsMax / 3, rowsMax - 8);
+        List<String> notes = new ArrayList<>();
+        for (int i = 0; i < sentences.size() && notes.size() < noteRows; i++) {
+            notes.addAll(screen.wrap("  ", sentences.get(i), Math.min(LINES_OF_A_NOTE_MAX, noteRows - notes.size())));
+        }
         List<String> servers = servers(
                 progress, screen, Math.min(SERVERS_MAX + 1, rowsMax - notes.size() - (notes.isEmpty() ? 3 : 4)));
         List<String> lines = new ArrayList<>(List.of(headline(app, progress, percent, screen)));

@@ -236,7 +236,7 @@ public final class BuildArguments {
         ParseResult given = spec.commandLine().getParseResult();
         if (result.deletes() > 0
                 && deletesAreNulls(given)
-                && PlainErrors.isForPeople(given, ConsoleCheck.isTerminal())) {
+                && PlainErrors.isForPeople(given, ConsoleCheck.hasScreen())) {
             out.println(CountFormat.of(result.deletes(), "cell") + (result.deletes() == 1 ? " is" : " are")
                     + " null. A null stores nothing, and deletes any earlier value.");
         } else if (result.deletes() > 0) {

@@ -25,7 +25,7 @@ public interface InterruptibleCommand {
     /** Runs the work and returns its exit code. A failure or interruption is printed as one line. */
     static int run(PrintWriter err, String whenStopped, InterruptibleCommand work) {
         StopSignal stop = new StopSignal();
-        ProgressDisplay line = new ProgressDisplay(err, ConsoleCheck.isTerminal());
+        ProgressDisplay line = new ProgressDisplay(err, ConsoleCheck.hasScreen());
         // The messages are printed inside this block, because an interrupted process exits as soon as it ends.
         try (StopOnExit ignored = new StopOnExit(stop)) {
             String failure;

@@ -30,7 +30,7 @@ record RunConsole(
     RunConsole(PrintWriter err, boolean isJson) {
         this(
                 err,
-                new ProgressDisplay(err, ConsoleCheck.isTerminal() && !ConsoleCheck.areErrorsRedirected()),
+                new ProgressDisplay(err, ConsoleCheck.hasScreen() && !ConsoleCheck.areErrorsRedirected()),
                 new StopSignal(),
                 CLOCK.nowMs(),
                 new LinkedHashSet<>(),

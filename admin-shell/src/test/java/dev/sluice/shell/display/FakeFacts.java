@@ -48,6 +48,7 @@ final class FakeFacts implements StatusSource {
     List<String> columns = List.of("city", "tier");
     String input = "/exports/users/2027-01-04";
     boolean isObserver = true;
+    boolean isEarlierRelease;
 
     @Nullable
     String appName;
@@ -213,7 +214,9 @@ final class FakeFacts implements StatusSource {
     public Contents contents(AppInfo app) {
         return new Contents(
                 7 * 3600L,
-                new AppSummary.Served(PastLoad.of(history(app).get(0)), 40_112_090L, null, 0, false, columns),
+                isEarlierRelease
+                        ? null
+                        : new AppSummary.Served(PastLoad.of(history(app).get(0)), 40_112_090L, null, 0, false, columns),
                 new AppSummary.Backup(8, NIGHT_MS, "s3:backups"));
     }
 }

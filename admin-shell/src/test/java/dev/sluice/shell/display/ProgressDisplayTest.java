@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
@@ -31,18 +32,32 @@ class ProgressDisplayTest {
             display.showStep(0, List.of("3%"));
         }
 
-        assertThat(screen()).isEqualTo("1%\na\nb\r<2A<J2%\r<J3%\n");
+        assertThat(screen()).isEqualTo("1%\na\nb\r<1A<J<1A<K2%\r<K3%\n");
     }
 
     @Test
     void linesAreCutToTheScreenAndErasedAfterItHasNarrowed() {
         AtomicReference<Screen> size = new AtomicReference<>(new Screen(10, 24, false));
-        ProgressDisplay display = new ProgressDisplay(new PrintWriter(out), true, size::get);
+        ProgressDisplay display = new ProgressDisplay(new PrintWriter(out), true, size::get, () -> false);
         display.draw(screen -> List.of("0123456789abc", "日本語"));
         size.set(new Screen(4, 24, false));
         display.clear();
 
-        assertThat(screen()).isEqualTo("0123456...\n日本語\r<4A<J");
+        assertThat(screen()).isEqualTo("0123456...\n日本語\r<3A<J<1A<K");
+    }
+
+    @Test
+    void aBackgroundJobLeavesThePromptAlone() {
+        AtomicBoolean isInBackground = new AtomicBoolean();
+        ProgressDisplay display =
+                new ProgressDisplay(new PrintWriter(out), true, () -> Screen.UNLIMITED, isInBackground::get);
+        display.show("1%", 0);
+        isInBackground.set(true);
+        display.show("2%", 0);
+        isInBackground.set(false);
+        display.show("3%", 0);
+
+        assertThat(screen()).isEqualTo("1%3%");
     }
 
     @Test
@@ -53,7 +68,7 @@ class ProgressDisplayTest {
             display.clear();
         }
 
-        assertThat(screen()).isEqualTo("1%\r<J");
+        assertThat(screen()).isEqualTo("1%\r<K");
     }
 
     @Test

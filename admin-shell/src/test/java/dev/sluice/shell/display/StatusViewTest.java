@@ -172,6 +172,31 @@ class StatusViewTest {
     }
 
     @Test
+    void failingReadsDoNotHideFailingWrites() {
+        cluster.apps.get(0).getEnvs().put(DenyEnv.NAME, "timeout*all");
+        cluster.addApp("orders").getEnvs().put(DenyEnv.NAME, "timeout*write");
+
+        assertThat(cluster.status().summary()).contains("Reads fail in users, and writes in ", "orders");
+    }
+
+    @Test
+    void anEarlierLeaderDoesNotPromiseWritesDuringALoad() {
+        cluster.isEarlierRelease = true;
+        assertThat(cluster.status().summary()).endsWith("readable and writable.");
+
+        cluster.load = FakeFacts.downloading(1, 3, (partition, server) -> 50);
+
+        assertThat(cluster.status().summary()).endsWith("is readable. A running load may block writes.");
+    }
+
+    @Test
+    void aRunningLoadHasNoDuration() {
+        cluster.load = FakeFacts.downloading(1, 3, (partition, server) -> 50);
+
+        assertThat(view(USUAL).ofApp(cluster.status().apps().get(0), "")).noneMatch(line -> line.contains("4:12"));
+    }
+
+    @Test
     void aUserWhoMayNotSeeServersLearnsOnlyTheirEffect() {
         cluster.isObserver = false;
         cluster.servers.set(1, FakeFacts.server(1, "/data", false));

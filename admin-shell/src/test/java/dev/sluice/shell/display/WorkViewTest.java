@@ -80,6 +80,22 @@ class WorkViewTest {
     }
 
     @Test
+    void aNoteThatDoesNotFitEndsWithAnEllipsis() {
+        load.addToReasons(FakeFacts.reason(ReasonKind.ERROR, 0, "word ".repeat(60)));
+
+        assertThat(text(load, new Screen(80, 10, true))).endsWith("…");
+    }
+
+    @Test
+    void aLoadThatWaitsForAPersonSaysWhatToDo() {
+        load.addToReasons(FakeFacts.reason(ReasonKind.PAUSED, 0, "is paused"));
+        load.addToReasons(FakeFacts.reason(ReasonKind.NO_PRIMARY, 0, "has no primary"));
+
+        assertThat(text(load, USUAL))
+                .contains("Paused until resume_bulk_load", "partition 0: has no primary. Start the servers");
+    }
+
+    @Test
     void progressDoesNotFallWhileANewLeaderHasNoReports() {
         WorkView view = new WorkView();
         view.accept(Progress.of(load));

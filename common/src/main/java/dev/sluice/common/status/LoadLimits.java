@@ -76,6 +76,9 @@ final class LoadLimits {
             case DEAD ->
                 addObstacle(reason.getNode(), "down. The load continues once its replicas are back or replaced");
             case MAY_RETURN -> addObstacle(reason.getNode(), "down, but " + text);
+            case NO_PRIMARY, TOO_FEW_MEMBERS ->
+                addObstacle("partition " + reason.getPartition(), text + ". Start the servers that are down");
+            case PAUSED -> throttles.put(kind, "Paused until resume_bulk_load");
             default -> {
                 if (kind.effect == ReasonKind.Effect.OBSTACLE) {
                     addObstacle(
@@ -102,7 +105,8 @@ final class LoadLimits {
 
     private static String describeBlockedSlot(LoadReason reason) {
         if (Objects.equals(reason.getNumbers().get("slots"), 0L)) {
-            return "no download can start, because " + Slots.OPTION + " is 0. Raise it";
+            return "no download can start, because " + Slots.OPTION
+                    + " is 0. Raise it with set_cluster_option or remote_command";
         }
         int behind = reason.getText().indexOf(", behind ");
         return behind < 0

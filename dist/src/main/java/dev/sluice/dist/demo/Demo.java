@@ -56,7 +56,7 @@ final class Demo {
 
     private final PrintWriter out;
     private final PrintStream progress = System.err;
-    private final boolean live = ConsoleCheck.isTerminal();
+    private final boolean live = ConsoleCheck.hasScreen();
     private final OneboxLayout layout;
     private final DemoInput input;
     private final int partitions;

@@ -89,15 +89,46 @@ final class StatusTest {
         assertThat(pipe("load_history --app users; load_history --app users --json"))
                 .contains("BLS_SUCCEED", "sluice-load")
                 .doesNotContain("tuesday");
-        String undo = screen.replaceFirst(".*To undo: sluice (.*) --meta \\S+( --\\S+).*", "$1$2");
-        assertThat(terminal(undo + " --watch")).contains("users now serves 100 records (-9.1 %) from");
+        assertThat(terminal(rollback(screen))).contains("users now serves 100 records (-9.1 %) from");
 
         loadInPipe(table("few.csv", 3), "--app=users");
         cluster.put("users", "key", "value");
         await().untilAsserted(() -> assertThat(terminal("status users"))
-                .contains("100 records in the largest of 2 loads, plus client writes"));
+                .contains("100 records in the largest of 2 loads, plus client writes", ", and 1 merge"));
         assertThat(terminal("status")).containsPattern("users healthy 100\\+ ");
         assertThat(terminal("status user")).contains("Did you mean 'users'?");
+    }
+
+    @Test
+    void aRepeatedExportOffersTheMergesBackAndComparesNoCounts() throws Exception {
+        Path export = table("repeated.csv", 10);
+        loadInPipe(export, "--app=repeated", "--mode=replace");
+        loadInPipe(table("more.csv", 20), "--app=repeated");
+
+        String screen = loadInTerminal(export, "--app=repeated", "--mode=replace");
+
+        assertThat(screen).contains("serves 10 records from", "served the same export before");
+        assertThat(terminal(rollback(screen))).contains("repeated now serves 20 records and 1 later merge from");
+    }
+
+    @Test
+    void expiredRowsAreNoRollbackTarget() throws Exception {
+        loadInPipe(table("brief.csv", 10), "--app=brief", "--mode=replace", "--ttl=3");
+        loadInPipe(table("lasting.csv", 20), "--app=brief", "--mode=replace");
+
+        await().untilAsserted(() -> assertThat(terminal("status brief"))
+                .contains("rollback to none (the rows of the previous generation have expired)"));
+    }
+
+    @Test
+    void onlyTheOutputNeedsToBeATerminalButNotADumbOne() throws Exception {
+        Path input = table("piped.csv", 5);
+
+        assertThat(inTerminal("exec <" + input + "; ", load(input, "--app=piped")))
+                .contains("Merged 5 records");
+        assertThat(inTerminal("export TERM=dumb; ", load(input, "--app=piped")))
+                .contains("loaded 10 rows")
+                .doesNotContain("\u001b");
     }
 
     @Test
@@ -246,8 +277,17 @@ final class StatusTest {
         return out.toString();
     }
 
-    /** Runs a process on a pseudo terminal. */
+    /** The command that a load has offered. */
+    private static String rollback(String screen) {
+        return screen.replaceFirst(".*: sluice (rollback.*) --meta \\S+(.* --watch).*", "$1$2");
+    }
+
     private static String loadInTerminal(Path input, String... options) throws Exception {
+        return inTerminal("", load(input, options));
+    }
+
+    /** Runs a process on a pseudo terminal. */
+    private static String inTerminal(String setup, List<String> arguments) throws Exception {
         Path script = Path.of("/usr/bin/script");
         assumeTrue(Files.isExecutable(script), "script of util-linux is missing");
         String command = Stream.concat(
@@ -258,9 +298,9 @@ final class StatusTest {
                                 "-cp",
                                 OneboxProcesses.OUR_CLASSES,
                                 Sluice.class.getName()),
-                        load(input, options).stream())
+                        arguments.stream())
                 .map(Launcher::quote)
-                .collect(Collectors.joining(" ", "stty cols 200 rows 24; ", ""));
+                .collect(Collectors.joining(" ", "stty cols 200 rows 24; export TERM=xterm; " + setup, ""));
         Process process = new ProcessBuilder(script.toString(), "-qec", command, "/dev/null")
                 .redirectErrorStream(true)
                 .start();

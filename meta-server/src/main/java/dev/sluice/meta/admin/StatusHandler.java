@@ -13,7 +13,6 @@ import dev.sluice.common.status.Slots;
 import dev.sluice.common.status.StatusCollector;
 import dev.sluice.common.status.StatusSource;
 import dev.sluice.common.view.CountFormat;
-import dev.sluice.meta.checkpoint.CheckpointDriver;
 import dev.sluice.meta.guardian.NodeLiveness;
 import dev.sluice.meta.leader.LeaderGate;
 import dev.sluice.meta.leader.MetaLeader;
@@ -23,6 +22,7 @@ import dev.sluice.meta.load.LoadHistoryQuery;
 import dev.sluice.meta.load.ServedData;
 import dev.sluice.meta.node.NodeRegistry;
 import dev.sluice.meta.state.App;
+import dev.sluice.meta.state.CheckpointRun;
 import dev.sluice.meta.state.DataAge;
 import dev.sluice.meta.state.LoadHistory;
 import dev.sluice.meta.state.MetaState;
@@ -47,6 +47,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -63,7 +64,7 @@ public record StatusHandler(
         PlacementHandlers placement,
         LoadHandlers loads,
         LoadDriver loadDriver,
-        CheckpointDriver checkpoints,
+        BiFunction<MetaState, CheckpointRun, BackupItem> checkpoints,
         Supplier<Map<HostPort, Boolean>> metaServers,
         int minReplicaCount) {
     public void register(LeaderGate gate, Executor executor) {
@@ -106,7 +107,7 @@ public record StatusHandler(
                     app.getAppId(),
                     loads.query(state, caller, new QueryBulkLoadRequest(app.getAppName()).setWantsSlots(true)));
             state.findCheckpointRun(app.getAppId())
-                    .ifPresent(run -> facts.checkpoints.put(app.getAppId(), checkpoints.describe(state, run)));
+                    .ifPresent(run -> facts.checkpoints.put(app.getAppId(), checkpoints.apply(state, run)));
         }
         return facts;
     }

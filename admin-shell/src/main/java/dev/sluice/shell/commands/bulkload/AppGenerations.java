@@ -9,6 +9,7 @@ import dev.sluice.common.rpc.Wire;
 import dev.sluice.shell.cli.ShellFailure;
 import dev.sluice.wire.admin.PartitionConfiguration;
 import dev.sluice.wire.admin.QueryConfigResponse;
+import dev.sluice.wire.bulkload.QueryLoadTargetResponse;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -167,8 +168,15 @@ record AppGenerations(
                 .allMatch(generation -> generation == null || generation.empty());
     }
 
-    /** The part of the generation's sampled rows that has expired, from 0 to 1. */
-    double expiredShare(long id) {
+    /**
+     * The part of the generation's rows that has expired, from 0 to 1. The meta leader knows a whole set, even after the removal of
+     * its expired rows. The primaries' samples cover rows of any origin.
+     */
+    double expiredShare(long id, QueryLoadTargetResponse loads) {
+        double ofSet = loads.isSetExpiredShares() ? loads.getExpiredShares().getOrDefault(id, 0.0) : 0;
+        if (ofSet > 0) {
+            return ofSet;
+        }
         List<Generation> parts = partitions.values().stream()
                 .flatMap(kept -> Stream.ofNullable(kept.get(id)))
                 .toList();

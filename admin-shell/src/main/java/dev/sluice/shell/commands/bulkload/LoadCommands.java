@@ -333,7 +333,8 @@ public final class LoadCommands {
                         "Started load " + loadId + " of app '" + app.name + "'."
                                 + (watch
                                         ? ""
-                                        : " 'status " + Launcher.quote(app.name) + " --watch' shows its progress."));
+                                        : " 'sluice status " + Launcher.quote(app.name)
+                                                + " --watch' shows its progress."));
                 OperationTracker.findBlockedWrites(mode(), conditions.conditions())
                         .ifPresent(session.out()::println);
             } else if (conditions.conditions().holds()) {
@@ -572,12 +573,12 @@ public final class LoadCommands {
             return code;
         }
 
-        /** The meta leader knows a whole set, even after the removal of its expired rows. The primaries' samples cover rows of any origin. */
         private void checkExpiry(AppGenerations kept, long target, QueryLoadTargetResponse loads) {
-            double ofSet = loads.isSetExpiredShares() ? loads.getExpiredShares().getOrDefault(target, 0.0) : 0;
-            double expired = ofSet > 0 ? ofSet : kept.expiredShare(target);
+            double expired = kept.expiredShare(target, loads);
+            boolean isOfSet =
+                    loads.isSetExpiredShares() && loads.getExpiredShares().getOrDefault(target, 0.0) > 0;
             String fact = (expired == 1 ? "all" : "about " + Math.max(1, (int) (100 * expired)) + " %") + " of the "
-                    + (ofSet > 0 ? "loaded" : "sampled") + " rows of generation " + target + " have expired, so app '"
+                    + (isOfSet ? "loaded" : "sampled") + " rows of generation " + target + " have expired, so app '"
                     + kept.app()
                     + "' does not get them back in a rollback. To renew their TTLs, load that export again without --if-newer";
             if (expired == 1 && !force) {

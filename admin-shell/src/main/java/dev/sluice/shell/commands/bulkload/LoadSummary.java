@@ -19,7 +19,7 @@ import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +46,7 @@ public record LoadSummary(String result, String undo) {
                         + ", and the app is unchanged"
                         + end.reasons().stream()
                                 .findFirst()
+                                .filter(reason -> !reason.getText().startsWith("canceled by an operator"))
                                 .map(reason -> ": " + reason.getText())
                                 .orElse("."));
         }
@@ -94,7 +95,7 @@ public record LoadSummary(String result, String undo) {
         if (load.mode().equals("merge") || load.mode().equals("behind")) {
             return new LoadSummary(
                     "Merged" + describe(load.records(), load.rows(), " into " + app.name(), load, zone),
-                    "A merge cannot be undone. A load with --mode replace can.");
+                    "A merge cannot be undone. Only a load with --mode replace can be rolled back.");
         }
         if (load.mode().equals("restore")) {
             return new LoadSummary(
@@ -102,35 +103,30 @@ public record LoadSummary(String result, String undo) {
                     "To undo: sluice drop" + arguments);
         }
         PreviousGeneration target = PreviousGeneration.of(admin, app, zone);
-        String change = Optional.ofNullable(target.generation())
-                .flatMap(app::findLoad)
+        // Only the counts of two consecutive replaces are comparable.
+        String change = app.loads().stream()
+                .filter(each -> each.state().equals("succeeded"))
+                .skip(1)
+                .findFirst()
+                .filter(before -> target.purpose().equals(PreviousGeneration.UNDO)
+                        && Objects.equals(before.id(), target.generation())
+                        && served.merges() == 0)
                 .map(before -> change(before.records(), served.records()))
                 .orElse("");
         PastLoad base = load.mode().equals("rollback") ? served.base() : load;
         String serves = base == null
-                ? " the rows of " + load.from() + ", which no known load has filled."
+                ? " " + load.from() + " again."
                 : describe(
                         served.records(),
                         served.rows(),
                         change + (served.merges() > 0 ? " and " + CountFormat.of(served.merges(), "later merge") : ""),
                         base,
                         zone);
-        String undo;
-        if (target.generation() == null) {
-            undo = "A rollback would return to " + target.description() + ".";
-        } else if (isRepeated(admin, app.name(), target.generation())) {
-            undo = "The app served the same export before, so there is nothing to undo.";
-        } else {
-            undo = (target.description().equals(PreviousGeneration.EMPTY) ? "To empty the app again" : "To undo")
-                    + ": sluice rollback_bulk_load" + arguments + target.flags();
-        }
-        return new LoadSummary(app.name() + " now serves" + serves, undo);
-    }
-
-    private static boolean isRepeated(AdminClient admin, String app, long generation) {
-        List<Long> repeated =
-                GenerationsCommand.queryLoads(admin, app, missing -> {}).getRepeatedGenerations();
-        return repeated != null && repeated.contains(generation);
+        return new LoadSummary(
+                app.name() + " now serves" + serves,
+                target.generation() == null
+                        ? "Rollback target: " + target.description() + "."
+                        : target.purpose() + ": sluice rollback_bulk_load" + arguments + target.flags() + " --watch");
     }
 
     private static String describe(

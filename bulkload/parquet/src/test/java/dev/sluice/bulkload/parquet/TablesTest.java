@@ -247,10 +247,11 @@ class TablesTest {
                 .containsExactlyInAnyOrder("42|age|36", "42|city|London", "42|joined|2024-05-06");
         assertThat(Files.readString(Path.of("../../README.md")))
                 .contains(
-                        "loaded "
+                        "users now serves "
                                 + rows.stream()
-                                        .filter(row -> !row.endsWith("(delete)"))
-                                        .count() + " rows",
+                                        .map(row -> row.substring(0, row.indexOf('|')))
+                                        .distinct()
+                                        .count() + " records",
                         "HGETALL users:42");
     }
 
