@@ -8,6 +8,7 @@ import dev.sluice.common.text.ControlCharacters;
 import dev.sluice.common.view.ReasonKind;
 import dev.sluice.wire.admin.BackupItem;
 import dev.sluice.wire.admin.BackupPartition;
+import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.QueryBulkLoadResponse;
 import java.util.Collections;
 import java.util.List;
@@ -88,7 +89,7 @@ class WorkViewTest {
 
     @Test
     void aLoadThatWaitsForAPersonSaysWhatToDo() {
-        load.addToReasons(FakeFacts.reason(ReasonKind.PAUSED, 0, "is paused"));
+        load.setAppStatus(BulkLoadStatus.BLS_PAUSED);
         load.addToReasons(FakeFacts.reason(ReasonKind.NO_PRIMARY, 0, "has no primary"));
 
         assertThat(text(load, USUAL))

@@ -78,7 +78,6 @@ final class LoadLimits {
             case MAY_RETURN -> addObstacle(reason.getNode(), "down, but " + text);
             case NO_PRIMARY, TOO_FEW_MEMBERS ->
                 addObstacle("partition " + reason.getPartition(), text + ". Start the servers that are down");
-            case PAUSED -> throttles.put(kind, "Paused until resume_bulk_load");
             default -> {
                 if (kind.effect == ReasonKind.Effect.OBSTACLE) {
                     addObstacle(

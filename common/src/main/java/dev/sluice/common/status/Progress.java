@@ -96,15 +96,16 @@ public record Progress(
                 .sum();
         boolean heldUp = reasons.stream().map(ReasonKind::of).anyMatch(OPEN_ENDED::contains);
         String state = details.isHeld() ? "held" : label(status);
+        String note = status == BulkLoadStatus.BLS_PAUSED && details.getNote().isEmpty()
+                ? "paused until resume_bulk_load"
+                : details.getNote();
         return new Progress(
                 running,
                 state,
                 running ? step(status, state, reasons, details) : state,
                 status == BulkLoadStatus.BLS_FAILED,
                 heldUp,
-                running
-                        ? details.getNote()
-                        : reasons.isEmpty() ? "" : reasons.get(0).getText(),
+                running ? note : reasons.isEmpty() ? "" : reasons.get(0).getText(),
                 details.isSetTransfer()
                         ? percent(transfer.getBytesDone(), transfer.getBytesTotal())
                         : percent(sum, 100 * replicas),
