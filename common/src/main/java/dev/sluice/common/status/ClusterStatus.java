@@ -14,7 +14,7 @@ import java.util.Optional;
 /**
  * The state of a cluster, as far as one user may see it. The status of one app judges and counts only that app.
  *
- * @param health {@code healthy}; {@code restricted} if requests or loads are blocked on purpose; {@code degraded}; or {@code unavailable} if
+ * @param health "healthy"; "restricted" if requests or loads are blocked on purpose; "degraded"; or "unavailable" if
  *     a partition cannot be read or written
  * @param summary the health and what is still available, in sentences
  * @param restrictions what is blocked on purpose
