@@ -190,7 +190,7 @@ public final class OperationTracker {
         return followLoad(load, null);
     }
 
-    /** @param onProgress gets the progress of each server, with its slots, before each query returns */
+    /** Also gives {@code onProgress} the progress of each server, with its slots, before each query returns. */
     public Supplier<LoadStatus> followLoad(OperationId load, @Nullable Consumer<Progress> onProgress) {
         Followed followed = new Followed("load", load);
         return () -> {
@@ -236,7 +236,7 @@ public final class OperationTracker {
         return followCheckpoint(checkpoint, progress -> {});
     }
 
-    /** @param onProgress gets the progress of each server before a query returns */
+    /** Also gives {@code onProgress} the progress of each server, before each query returns. */
     public Supplier<Optional<CheckpointStatus>> followCheckpoint(
             OperationId checkpoint, Consumer<Progress> onProgress) {
         Followed followed = new Followed("checkpoint", checkpoint);

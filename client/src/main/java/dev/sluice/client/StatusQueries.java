@@ -68,7 +68,7 @@ public final class StatusQueries {
         this.calls = admin.async().loads().calls();
     }
 
-    /** @param app null for all apps; the status has no app if the user may see none of this name */
+    /** Asks for one app, or with null for all. The status has no app if the user may see none of this name. */
     public ClusterStatus query(@Nullable String app) {
         CompletableFuture<QueryStatusResponse> reply = calls.call(
                 "query the status",

@@ -65,7 +65,7 @@ public record StatusView(ClusterStatus status, Screen screen, ZoneId zone) {
                         StatusView::row));
     }
 
-    /** @param rollback what a rollback would return to */
+    /** Lays out one app; {@code rollback} says what a rollback would return to. */
     public List<String> ofApp(AppSummary app, String rollback) {
         List<String> facts = new ArrayList<>();
         BiConsumer<String, String> add = (name, value) -> {
