@@ -112,6 +112,15 @@ final class StatusTest {
     }
 
     @Test
+    void aReplaceIsNotComparedWithAMerge() throws Exception {
+        loadInPipe(table("first.csv", 10), "--app=mixed", "--mode=replace");
+        loadInPipe(table("delta.csv", 2), "--app=mixed");
+
+        assertThat(loadInTerminal(table("second.csv", 11), "--app=mixed", "--mode=replace"))
+                .contains("mixed now serves 11 records from");
+    }
+
+    @Test
     void expiredRowsAreNoRollbackTarget() throws Exception {
         loadInPipe(table("brief.csv", 10), "--app=brief", "--mode=replace", "--ttl=3");
         loadInPipe(table("lasting.csv", 20), "--app=brief", "--mode=replace");
