@@ -252,6 +252,7 @@ struct QueryLoadTargetRequest {
     45: optional bool wantsColumns;
     46: optional bool wantsHeldLoad; // the response's directory is then that of its set
     50: optional StartBulkLoadRequest start;    // asks for writesRefusal; only the mode and the fields about writes are read
+    51: optional bool wantsRows;
 }
 
 // A directory in one of the cluster's block stores.
@@ -313,6 +314,8 @@ struct QueryLoadTargetResponse {
     53: optional list<i64> repeatedGenerations; // those whose input the last replace has loaded again, unless a rollback followed
     54: optional map<i64, double> expiredShares; // by generation: the expired part of the set that made it, if known
     55: optional i32 minReplicaCount;   // the members that a load needs; absent if the leader ignores allowsDeadNodes
+    56: optional i64 servedRows;        // with wantsRows or wantsColumns, if known
+    57: optional bool hasLoadedRows;    // likewise: the set that made the current generation has rows that have not expired
     1100: optional string storeFault; // Sluice extension: the name of a StoreFaultKind
 }
 

@@ -111,6 +111,19 @@ struct PreviewLoadResponse {
     3: optional base.Blob nextKey;   // unset after the last change
 }
 
+// sample_rows is Sluice's own. It returns short runs of live rows that are spread evenly over a partition.
+/** Internal: not part of the Java API, and may change in any release. */
+struct SampleRowsRequest {
+    1: i32 runs;
+}
+
+/** Internal: not part of the Java API, and may change in any release. */
+struct SampleRowsResponse {
+    1: list<base.Blob> loaded = [];  // the stored keys of the rows that are as a load left them
+    2: list<base.Blob> written = []; // those of the rows that a client has written
+    3: bool isComplete;              // the partition has no other live rows
+}
+
 struct MultiPutRequest {
     1: base.Blob hashKey = {};
     2: list<KeyValue> kvs = [];      // key = sort key

@@ -10,8 +10,11 @@ import dev.sluice.wire.bulkload.QueryLoadTargetResponse;
 import dev.sluice.wire.bulkload.StartBulkLoadRequest;
 import dev.sluice.wire.data.PreviewLoadRequest;
 import dev.sluice.wire.data.PreviewLoadResponse;
+import dev.sluice.wire.data.SampleRowsRequest;
+import dev.sluice.wire.data.SampleRowsResponse;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /** Asks the meta leader about the app and the store of a load. Internal: it is public for {@code sluice load} only. Calls block. */
 @Internal
@@ -48,6 +51,16 @@ public final class LoadTargets {
         StartBulkLoadRequest start = conditions.applyTo(new StartBulkLoadRequest().setMode(mode.getValue()));
         return Optional.ofNullable(
                 query(new QueryLoadTargetRequest(app).setStart(start)).getWritesRefusal());
+    }
+
+    /** Reads evenly spread runs of a partition's rows. */
+    public static CompletableFuture<SampleRowsResponse> sample(Table table, int partition, int runs) {
+        return table.calls()
+                .scan(
+                        DataRpcs.SAMPLE_ROWS,
+                        new SampleRowsRequest(runs),
+                        PartitionTarget.ofPartition(partition),
+                        () -> "sample of the rows of app '" + table.name() + "'");
     }
 
     /** Reads a page of the changes by which a staged load keeps the client writes of a partition. */

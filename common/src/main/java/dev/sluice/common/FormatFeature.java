@@ -125,6 +125,8 @@ public enum FormatFeature {
     ELIGIBLE_REPLICAS(14),
     /** The load history records the input of {@code sluice load}, and the number of records in a table. */
     LOAD_INPUTS(15),
+    /** Primaries return a sample of their rows, with which {@code sluice load} compares its input. */
+    ROW_SAMPLES(15),
     ;
 
     private final int since;

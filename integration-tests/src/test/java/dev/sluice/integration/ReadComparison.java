@@ -6,22 +6,27 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.client.Cell;
 import dev.sluice.client.Entity;
 import dev.sluice.client.EntityQuery;
+import dev.sluice.client.LoadTargets;
 import dev.sluice.client.MultiGetQuery;
 import dev.sluice.client.Outcome;
 import dev.sluice.client.Row;
 import dev.sluice.client.RowKey;
 import dev.sluice.client.ScanOptions;
 import dev.sluice.client.Table;
+import dev.sluice.common.data.StoredKey;
+import dev.sluice.wire.data.SampleRowsResponse;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Compares each kind of read of a table with a map from hash keys to values. A row with another, greater sort key is mapped by {@link #keyOf}. */
@@ -102,5 +107,23 @@ public final class ReadComparison {
 
     private static String text(byte[] bytes) {
         return new String(bytes, UTF_8);
+    }
+
+    /** The sample with which a load compares its input has only live rows, and all of them if it says so. */
+    public static void assertSample(Table table, byte[] sortKey, Set<String> expected) {
+        List<SampleRowsResponse> partitions = IntStream.range(
+                        0, table.partitionCount().join())
+                .mapToObj(partition -> LoadTargets.sample(table, partition, 256).join())
+                .toList();
+        List<String> sampled = partitions.stream()
+                .flatMap(reply -> Stream.concat(reply.getLoaded().stream(), reply.getWritten().stream()))
+                .map(key ->
+                        new Row(StoredKey.hashKey(key.bytes()), StoredKey.sortKey(key.bytes()), new byte[0], Row.NEVER))
+                .map(row -> keyOf(row, sortKey))
+                .toList();
+        assertThat(sampled).as("sample").isSubsetOf(expected);
+        if (partitions.stream().allMatch(SampleRowsResponse::isIsComplete)) {
+            assertThat(sampled).as("complete sample").containsExactlyInAnyOrderElementsOf(expected);
+        }
     }
 }

@@ -12,6 +12,7 @@ import dev.sluice.bulkload.input.InputVersion;
 import dev.sluice.bulkload.input.LakeRows;
 import dev.sluice.bulkload.sst.SstOptions;
 import dev.sluice.bulkload.store.BlockStore;
+import dev.sluice.bulkload.store.IncompleteInputException;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.bulkload.write.FileSetBuilder;
@@ -62,6 +63,14 @@ public final class BuildArguments {
             description =
                     "Maximum number of bad records to skip before the build fails (default: 0, or 1000 with --bad-rows).")
     private @Nullable Long badRowsMax;
+
+    @Option(
+            names = "--expect-records",
+            paramLabel = "<records>",
+            description =
+                    "Fail unless the input has exactly this many records, including duplicates and skipped bad records."
+                            + " This proves that an export is whole. With fewer, sluice load exits with 5.")
+    private @Nullable Long expectedRecords;
 
     @Option(
             names = "--bad-rows",
@@ -177,6 +186,9 @@ public final class BuildArguments {
      * @param otherBytes the part of {@code --memory} that the command needs for other purposes than the build
      */
     public BuildOptions options(BulkLoadInfo info, Path temporaryDirectory, long otherBytes) {
+        if (expectedRecords != null && expectedRecords < 0) {
+            throw new IllegalArgumentException("--expect-records=" + expectedRecords + ": expected 0 or more");
+        }
         long heapBytesMax = Runtime.getRuntime().maxMemory();
         bytesForOthers = otherBytes + bytesForTable;
         return new BuildOptions(
@@ -215,9 +227,27 @@ public final class BuildArguments {
                             stop,
                             show(line, "record", new SystemClock().nowMs())
                                     .andThen(progress -> recordsRead = progress.rowsRead()),
-                            badRows);
+                            badRows,
+                            this::requireRecords);
             line.clear();
             return result;
+        }
+    }
+
+    public boolean expectsRecords() {
+        return expectedRecords != null;
+    }
+
+    /** Applies {@code --expect-records}. */
+    public void requireRecords(long records) throws IOException {
+        Long expected = expectedRecords;
+        if (expected != null && records != expected) {
+            String found = "the input has " + CountFormat.of(records, "record") + ", but --expect-records is "
+                    + String.format(Locale.ROOT, "%,d", expected);
+            throw records < expected
+                    ? new IncompleteInputException(found
+                            + ": run again when the export has finished, or check the count, which excludes headers")
+                    : new IOException(found + ": check the count, and that the input has no files of another export");
         }
     }
 

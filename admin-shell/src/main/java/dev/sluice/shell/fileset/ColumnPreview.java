@@ -50,9 +50,7 @@ record ColumnPreview(ParseResult given, InputSample sample, KeySuggestion keys) 
             LoggerFactory.getLogger(ColumnPreview.class).debug("reading the rows reports this, if it affects them", e);
             return Optional.empty();
         }
-        if (found.isEmpty()
-                || !found.get().lacksKey()
-                || !found.get().sample.recordsAdvice().isEmpty()) {
+        if (found.isEmpty() || !found.get().lacksKey() || !found.get().advice().isEmpty()) {
             return found;
         }
         // This must precede the reading of rows, which consumes a stream.
@@ -87,13 +85,18 @@ record ColumnPreview(ParseResult given, InputSample sample, KeySuggestion keys) 
                 .anyMatch(column -> ColumnName.isSimilar(column, name));
     }
 
+    /** Why the records are in doubt; empty if they are not. */
+    private String advice() {
+        return sample.layoutAdvice() + (hasAny(given, "--hash-key") ? "" : sample.recordsAdvice());
+    }
+
     void print(PrintWriter out) {
         if (!sample.records().isEmpty()) {
             out.println(table());
         }
         out.println("Preview only: nothing was written.");
-        if (!sample.recordsAdvice().isEmpty() && !hasAny(given, "--hash-key")) {
-            out.println("No command is suggested: " + sample.recordsAdvice() + ".");
+        if (!advice().isEmpty()) {
+            out.println("No command is suggested: " + ControlCharacters.escape(advice()) + ".");
             out.flush();
             return;
         }
@@ -118,7 +121,10 @@ record ColumnPreview(ParseResult given, InputSample sample, KeySuggestion keys) 
             out.println("The column ttl makes its records expire: add --ttl='' if it is data.");
         }
         addUnlessGiven(added, "--app", appName());
-        boolean loads = given.commandSpec().name().equals("load");
+        if (suggestsReplace()) {
+            added.add("--mode replace");
+        }
+        boolean loads = loads();
         if (!loads) {
             addUnlessGiven(added, "--root", "sets");
             addUnlessGiven(added, "--partitions", "4");
@@ -169,6 +175,9 @@ record ColumnPreview(ParseResult given, InputSample sample, KeySuggestion keys) 
         if (lacksValues()) {
             added.add(valuesOption());
         }
+        if (suggestsReplace()) {
+            added.add("--mode replace");
+        }
         out.println("Choose the columns that identify a record, and add: " + String.join(" ", added));
         out.println("Separate several columns with commas, and name a nested field as COLUMN.FIELD.");
         out.flush();
@@ -199,7 +208,19 @@ record ColumnPreview(ParseResult given, InputSample sample, KeySuggestion keys) 
         return name.matches("[a-zA-Z0-9]\\w{0,63}") ? name : "my_table";
     }
 
+    private boolean loads() {
+        return given.commandSpec().name().equals("load");
+    }
+
+    /** A merge cannot be undone, but a list of deletes is no whole table. */
+    private boolean suggestsReplace() {
+        return loads() && !hasAny(given, "--mode", "--delete");
+    }
+
     private String effectOfLoad() {
+        if (suggestsReplace()) {
+            return "creates the app, or replaces all of its rows. Unlike a merge, a replace can be rolled back";
+        }
         return switch (given.matchedOptionValue("--mode", "").toLowerCase(Locale.ROOT)) {
             case "replace" -> "replaces all rows of the app";
             case "behind" -> "adds the rows that the app lacks";

@@ -1,8 +1,16 @@
 package dev.sluice.shell.fileset;
 
+import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.fileset.SourceException;
+import dev.sluice.bulkload.store.BlockStoreException;
+import dev.sluice.bulkload.store.CheckpointDirectory;
+import dev.sluice.bulkload.store.StorePlace;
+import dev.sluice.common.text.ControlCharacters;
+import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -38,6 +46,53 @@ final class FileSetArgument {
 
     @Option(names = "--store-args", split = " ", paramLabel = "<args>", description = OpenFileSet.STORE_ARGS)
     private @Nullable List<String> storeArgs;
+
+    /**
+     * Like {@link #open}, but SET may also be a directory of app checkpoints, among which {@code --app} selects.
+     *
+     * @param epoch 0 for the newest checkpoint
+     */
+    OpenFileSet openOrFindCheckpoint(long epoch) throws SourceException, IOException {
+        if (set == null || root != null) {
+            if (epoch != 0) {
+                throw new ParameterException(
+                        spec.commandLine(), "--checkpoint requires SET, a directory of app checkpoints");
+            }
+            return open();
+        }
+        StorePlace place;
+        try {
+            place = ClusterPaths.open(ClusterPaths.of(set), List.of(), storeArgs == null ? List.of() : storeArgs);
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()));
+        }
+        try {
+            CheckpointDirectory directory = new CheckpointDirectory(StopOnExit.retrying(place.store()), place.path());
+            if (epoch != 0 || app != null || hasCheckpoints(directory)) {
+                OpenFileSet found = new OpenFileSet(place, directory.find(epoch, Objects.requireNonNullElse(app, "")));
+                spec.commandLine().getErr().println("reading " + ControlCharacters.escape(found.text()));
+                spec.commandLine().getErr().flush();
+                return found;
+            }
+        } catch (SourceException | IOException | RuntimeException e) {
+            place.close();
+            throw e;
+        }
+        place.close();
+        return open();
+    }
+
+    /** The partitions of a set have numbers as their names too, but a checkpoint's id is a time in milliseconds. */
+    private static boolean hasCheckpoints(CheckpointDirectory directory) {
+        try {
+            return !directory.store().list(directory.path()).contains(FileSetLocation.INFO_NAME)
+                    && (directory.select().epoch() != 0
+                            || directory.epochs().stream().anyMatch(epoch -> epoch > Integer.MAX_VALUE));
+        } catch (BlockStoreException e) {
+            LoggerFactory.getLogger(FileSetArgument.class).debug("a set can be read without the right to list it", e);
+            return false;
+        }
+    }
 
     /** Opens the store. Throws {@link SourceException} if the location does not exist. */
     OpenFileSet open() throws SourceException {

@@ -114,7 +114,7 @@ final class FilesetBuildCommand implements Callable<Integer> {
                 InputVersion version = versions.get(0);
                 InterruptibleCommand.warn(
                         err,
-                        version.findChange().or(version::findUnfinishedCopy).stream()
+                        version.findChange().or(version::findUnfinishedCopy).or(version::findDoubtfulArgument).stream()
                                 .toList());
                 InterruptibleCommand.warn(err, ClusterLimits.warnings(options.info(), result.manifests()));
                 return 0;

@@ -1,6 +1,7 @@
 package dev.sluice.shell.fileset;
 
 import dev.sluice.bulkload.build.CellEncoding;
+import dev.sluice.bulkload.build.Columns;
 import dev.sluice.bulkload.build.RowBytes;
 import dev.sluice.bulkload.build.RowFormat;
 import dev.sluice.bulkload.export.FileSetExporter;
@@ -46,10 +47,14 @@ import picocli.CommandLine.Spec;
         sortOptions = false,
         footer = {
             "",
-            "The columns are hash_key, sort_key, value and sluice_expire_at. In CSV and JSON, sluice_encoding lists the cells of"
+            "Without --fields, the columns are hash_key, sort_key, value and sluice_expire_at. In CSV and JSON, sluice_encoding lists the cells of"
                     + " a row that are in Base64 (binary data) or have an added apostrophe (formulas).",
             "",
-            "Example: sluice fileset export /data/sets/onebox/orders --to=orders.csv"
+            "SET may also be the directory given to 'checkpoint_app --to'. If it has checkpoints of several apps, add --app.",
+            "",
+            "Examples:",
+            "  sluice fileset export /data/sets/onebox/orders --to=orders.csv",
+            "  sluice fileset export /backups/users --fields '*' --to=users.parquet"
         })
 final class FilesetExportCommand implements Callable<Integer> {
     private static final Pattern FILE_NAME =
@@ -74,6 +79,20 @@ final class FilesetExportCommand implements Callable<Integer> {
             paramLabel = "<format>",
             description = "csv, jsonl or parquet (default: from the file name; csv for standard output).")
     private @Nullable String format;
+
+    @Option(
+            names = "--fields",
+            paramLabel = "<fields>",
+            description =
+                    "Write a table: one record for each entity, with hash_key and these comma-separated fields as columns. * selects all fields.")
+    private @Nullable String fields;
+
+    @Option(
+            names = "--checkpoint",
+            defaultValue = "0",
+            paramLabel = "<id>",
+            description = "If SET is a directory of app checkpoints: the one to export (default: the newest).")
+    private long checkpoint;
 
     @Option(names = "--overwrite", description = "Replace an existing file, once the export is complete.")
     private boolean overwrites;
@@ -100,13 +119,17 @@ final class FilesetExportCommand implements Callable<Integer> {
         FileSetExporter.Settings settings;
         try {
             settings = new FileSetExporter.Settings(
-                    chooseFormat(), !keepsFormulas, includesExpired, new SystemClock().wallMs());
+                    chooseFormat(),
+                    !keepsFormulas,
+                    includesExpired,
+                    new SystemClock().wallMs(),
+                    fields == null ? "" : Columns.DEFAULTS.withFields(fields).fields());
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()));
         }
         String stopped = isStandardOutput() ? "stopped: the output is incomplete" : "stopped: no file was written";
         return InterruptibleCommand.run(spec.commandLine().getErr(), stopped, (stop, line) -> {
-            try (OpenFileSet opened = set.open()) {
+            try (OpenFileSet opened = set.openOrFindCheckpoint(checkpoint)) {
                 export(opened, settings, stop, line);
                 return 0;
             }
@@ -187,7 +210,10 @@ final class FilesetExportCommand implements Callable<Integer> {
                     Locale.ROOT,
                     "%s: %s, %s, %.1f s%n",
                     target.name(),
-                    CountFormat.of(result.rows(), "row"),
+                    result.table()
+                                    .map(table -> CountFormat.of(table.records(), "record") + " of ")
+                                    .orElse("")
+                            + CountFormat.of(result.rows(), "row"),
                     DisplayFormats.bytes(target.bytes()),
                     (clock.nowMs() - startMs) / 1000.0);
             printNotes(out, result, settings.format(), info);
@@ -200,7 +226,7 @@ final class FilesetExportCommand implements Callable<Integer> {
     private static String progressText(FileSetExporter.Progress progress, long bytes) {
         String partitions = progress.partitionsDone() + " of " + CountFormat.of(progress.partitionCount(), "partition");
         return progress.isScanning()
-                ? "finding the column types: " + partitions
+                ? "finding the columns: " + partitions
                 : partitions + ", " + CountFormat.of(progress.rows(), "row") + ", " + DisplayFormats.bytes(bytes)
                         + " written";
     }
@@ -234,6 +260,7 @@ final class FilesetExportCommand implements Callable<Integer> {
                     + "; fileset build removes it, and --no-escape-formulas writes such cells exactly");
         }
         List<String> options = new ArrayList<>();
+        result.table().ifPresent(table -> options.add(table.options()));
         if (!formatOfName().equals(Optional.of(written))) {
             options.add("--format="
                     + (written == RowFormat.JSON_LINES
@@ -251,6 +278,7 @@ final class FilesetExportCommand implements Callable<Integer> {
         }
         out.flush();
         List<String> warnings = new ArrayList<>();
+        result.table().flatMap(FileSetExporter.TableResult::warning).ifPresent(warnings::add);
         String limit = DisplayFormats.bytes(RowBytes.ROW_BYTES_MAX);
         if (result.longRecords() > 0) {
             warnings.add("fileset build will refuse " + CountFormat.of(result.longRecords(), "row")

@@ -12,6 +12,7 @@ import dev.sluice.bulkload.input.LakeRows;
 import dev.sluice.bulkload.input.OpenedRows;
 import dev.sluice.bulkload.input.RowReaders;
 import dev.sluice.bulkload.input.column.ExpiryParser;
+import dev.sluice.bulkload.input.column.TextOptions;
 import dev.sluice.bulkload.input.lake.LakeRequest;
 import dev.sluice.bulkload.input.lake.LakeSnapshot;
 import dev.sluice.bulkload.input.remote.StoreFileSystem;
@@ -22,13 +23,17 @@ import dev.sluice.common.time.SystemClock;
 import dev.sluice.common.view.CountFormat;
 import java.io.IOException;
 import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -39,6 +44,8 @@ import picocli.CommandLine.Spec;
 
 /** Options that select the input files of a build and describe their format. */
 public final class InputOptions {
+    private static final int DELIMITER_CHARACTERS_MAX = 16;
+
     @Spec(Spec.Target.MIXEE)
     private CommandSpec spec;
 
@@ -66,6 +73,25 @@ public final class InputOptions {
     private boolean hasNoHeader;
 
     @Option(
+            names = "--header",
+            description = "Treat the first record of CSV or TSV as a header, even if it looks like data.")
+    private boolean hasHeader;
+
+    @Option(
+            names = "--columns",
+            paramLabel = "<names>",
+            description =
+                    "Comma-separated names for all columns of CSV or TSV without a header. With --header, they replace its names.")
+    private @Nullable String columnNames;
+
+    @Option(
+            names = "--skip-lines",
+            paramLabel = "<lines>",
+            description =
+                    "Skip this many lines at the start of each CSV or TSV file, such as comments above the header.")
+    private int skippedLines;
+
+    @Option(
             names = "--encoding",
             paramLabel = "<name>",
             description = "Encoding of text without a byte order mark, such as windows-1250 (default: UTF-8).")
@@ -73,8 +99,8 @@ public final class InputOptions {
 
     @Option(
             names = "--delimiter",
-            paramLabel = "<character>",
-            description = "Column delimiter: a character, \\t for a tab, or a hex escape such as \\x01"
+            paramLabel = "<text>",
+            description = "Column delimiter: one or more characters, with \\t for a tab and hex escapes such as \\x01"
                     + " (default: detected from the header).")
     private @Nullable String delimiter;
 
@@ -191,9 +217,11 @@ public final class InputOptions {
         Optional<RowFormat> known;
         Optional<LakeSnapshot> table;
         ReadOptions options;
+        TextOptions text;
         long commonTtl;
         try {
             options = readOptions();
+            text = textOptions();
             commonTtl = ttlSeconds == null ? 0 : commonTtl(ttlSeconds);
             table = lake.open(inputs, Objects.requireNonNull(stores));
             version = new InputVersion(table.isPresent() ? List.of() : inputs, badRows);
@@ -201,6 +229,9 @@ public final class InputOptions {
             known = table.isPresent() && format == null ? Optional.empty() : format();
             if (table.isPresent() && known.orElse(RowFormat.PARQUET) != RowFormat.PARQUET) {
                 throw new IllegalArgumentException("--format=" + format + " does not apply to a lake table");
+            }
+            if (table.isPresent() && text.needsDelimitedText()) {
+                throw new IllegalArgumentException(TextOptions.ONLY_FOR_TEXT);
             }
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()));
@@ -210,7 +241,7 @@ public final class InputOptions {
         }
         RowSource rows = table.isPresent()
                 ? LakeRows.openTable(inputs.get(0), table.get(), options, mayBeEmpty)
-                : OpenedRows.open(inputs, known, options, mayBeEmpty, badRows, version);
+                : OpenedRows.open(inputs, known, options, text, mayBeEmpty, badRows, version);
         OpenedRows.configure(rows, records, commonTtl);
         return rows;
     }
@@ -302,7 +333,11 @@ public final class InputOptions {
             if (!first.equals(RowReaders.STANDARD_INPUT) && Files.notExists(first)) {
                 throw new IllegalArgumentException(OpenedRows.describeMissing(first));
             }
-            withoutFormat.forEach(RowReaders::formatOfName);
+            OpenedRows.requireTable(first);
+            boolean isText = delimiter != null || columnNames != null || skippedLines > 0 || hasHeader || hasNoHeader;
+            if (!isText || withoutFormat.contains(RowReaders.STANDARD_INPUT)) {
+                withoutFormat.forEach(RowReaders::formatOfName);
+            }
         }
         return Optional.empty();
     }
@@ -331,13 +366,37 @@ public final class InputOptions {
         }
         return new ReadOptions(
                 expireAt == null ? columns : columns.withExpireAt(expireAt),
-                !hasNoHeader,
+                hasHeader || (!hasNoHeader && columnNames == null),
                 Optional.ofNullable(encoding).map(InputOptions::encoding),
-                Optional.ofNullable(delimiter).map(InputOptions::delimiter),
+                Optional.ofNullable(delimiter)
+                        .map(InputOptions::delimiter)
+                        .map(text -> isLong(text) ? TextOptions.LONG_DELIMITER : text.charAt(0)),
                 Optional.ofNullable(hasQuotes),
                 Optional.ofNullable(skipsBlanks),
                 Boolean.TRUE.equals(hasBytea),
                 Boolean.FALSE.equals(hasBytea));
+    }
+
+    private TextOptions textOptions() {
+        if (hasHeader && hasNoHeader) {
+            throw new IllegalArgumentException("--header cannot be combined with --no-header");
+        }
+        if (skippedLines < 0) {
+            throw new IllegalArgumentException("--skip-lines=" + skippedLines + ": expected 0 or more");
+        }
+        List<String> names = columnNames == null ? List.of() : Columns.split(columnNames);
+        if (names.contains("") || Set.copyOf(names).size() < names.size()) {
+            throw new IllegalArgumentException(
+                    "--columns=" + columnNames + ": expected a different name for each column, separated by commas");
+        }
+        return new TextOptions(
+                hasHeader || hasNoHeader ? TextOptions.Header.STATED : TextOptions.Header.ASSUMED,
+                names,
+                Optional.ofNullable(delimiter)
+                        .map(InputOptions::delimiter)
+                        .filter(InputOptions::isLong)
+                        .orElse(""),
+                skippedLines);
     }
 
     private long commonTtl(String text) {
@@ -368,17 +427,19 @@ public final class InputOptions {
         }
     }
 
-    private static char delimiter(String text) {
-        if (text.equals("\\t")) {
-            return '\t';
+    private static String delimiter(String given) {
+        String text = Pattern.compile("\\\\(?:t|x(\\p{XDigit}{2}))")
+                .matcher(given)
+                .replaceAll(escape -> Matcher.quoteReplacement(
+                        escape.group(1) == null ? "\t" : Character.toString(Integer.parseInt(escape.group(1), 16))));
+        if (text.length() != 1 && !text.matches("[^\"\r\n\0]{2," + DELIMITER_CHARACTERS_MAX + "}")) {
+            throw new IllegalArgumentException("--delimiter=" + given + ": expected 1 to " + DELIMITER_CHARACTERS_MAX
+                    + " characters other than quotes and line breaks, with \\t for a tab, or \\x and two hex digits");
         }
-        if (text.matches("\\\\x[0-9a-fA-F]{2}")) {
-            return (char) Integer.parseInt(text.substring(2), 16);
-        }
-        if (text.length() != 1) {
-            throw new IllegalArgumentException(
-                    "--delimiter=" + text + ": expected one character, \\t for a tab, or \\x and two hex digits");
-        }
-        return text.charAt(0);
+        return text;
+    }
+
+    private static boolean isLong(String delimiter) {
+        return delimiter.getBytes(StandardCharsets.UTF_8).length > 1;
     }
 }

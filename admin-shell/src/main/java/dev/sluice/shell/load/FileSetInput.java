@@ -201,6 +201,13 @@ final class FileSetInput implements LoadInput {
                             + ": use --app-id=0 to load it into another app");
         }
         FileSetSource.Contents contents = source.requireWhole();
+        if (writer.arguments().expectsRecords()) {
+            if (contents.rows() == 0 && contents.bytes() > 0) {
+                throw new IllegalArgumentException(
+                        place + ": does not record its rows, so --expect-records cannot be checked: omit it");
+            }
+            writer.arguments().requireRecords(table.map(TableFacts::entities).orElse(contents.rows()));
+        }
         if (appId == 0) {
             // The replicas would find a corrupt file only after the app has been created.
             writer.verify(source, info);
@@ -221,6 +228,7 @@ final class FileSetInput implements LoadInput {
                     validity,
                     usable.get().getProvider(),
                     FileSetLocation.ofDirectory(usable.get().getPath()),
+                    source,
                     partitions,
                     contents.rows(),
                     contents.bytes());

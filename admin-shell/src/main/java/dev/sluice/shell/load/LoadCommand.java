@@ -42,6 +42,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
@@ -84,9 +85,9 @@ import picocli.CommandLine.TypeConversionException;
         sortOptions = false,
         footer = {
             "",
-            "Exit codes: 0 loaded, held or already served; 1 bad input or a permanent store error; 2 usage error; 3 rejected by the size guard;"
+            "Exit codes: 0 loaded, held or already served; 1 bad input or a permanent store error; 2 usage error; 3 rejected by the size guard or --min-shared;"
                     + " 4 refused, failed or canceled; 5 not started, because the cluster was unreachable, busy or short of servers,"
-                    + " a store fault outlasted its retries (store_unavailable), or the input was still being written (input_changed);"
+                    + " a store fault outlasted its retries (store_unavailable), or the input was still being written or has fewer records than expected (input_changed);"
                     + " 6 started but unfinished: run the command again.",
             "",
             "Example: sluice load users.parquet --app users --hash-key id --fields '*' --root /data/sets --mode replace"
@@ -104,6 +105,7 @@ public final class LoadCommand implements Callable<Integer>, OptionGroups {
             "--force",
             "--if-newer",
             "--min-size",
+            "--min-shared",
             "--mode",
             "--partitions",
             "--replicas",
@@ -159,6 +161,14 @@ public final class LoadCommand implements Callable<Integer>, OptionGroups {
 
     @Mixin
     private LoadConditionOptions conditions;
+
+    @Option(
+            names = "--min-shared",
+            paramLabel = "<percent>",
+            description =
+                    "With --mode replace: reject the load unless the input has at least this percentage of the rows that earlier loads"
+                            + " left in the app, by key and field. A first load passes.")
+    private @Nullable Integer minSharedPercent;
 
     @Option(
             names = "--changes-only",
@@ -222,8 +232,8 @@ public final class LoadCommand implements Callable<Integer>, OptionGroups {
         return List.of(
                 "A first load: --app --hash-key --fields --mode --preview --dry-run --meta",
                 "Keys and values: --key --sort-key --value --duplicates --ttl --ttl-seconds --expire-at --delete",
-                "Input format: --format --records --no-header --encoding --delimiter --quotes --skip-blanks --bytea",
-                "Bad input: --max-errors --bad-rows --allow-empty --min-size --force",
+                "Input format: --format --records --header --no-header --columns --skip-lines --encoding --delimiter --quotes --skip-blanks --bytea",
+                "Bad input: --expect-records --max-errors --bad-rows --allow-empty --min-size --min-shared --force",
                 "Lake tables: --snapshot --partition-filter --catalog --catalog-config",
                 "Regular loads: --as-of --if-newer --discard-writes --changes-only --hold --priority --timeout --json",
                 "A new app: --partitions --replicas --env",
@@ -238,7 +248,8 @@ public final class LoadCommand implements Callable<Integer>, OptionGroups {
             return build.preview(input, storeArgs);
         }
         RunConsole terminal = new RunConsole(spec.commandLine().getErr(), isJson);
-        InputWatch inputWatch = new InputWatch(mode.equalsIgnoreCase("replace"), terminal, clock);
+        InputWatch inputWatch =
+                new InputWatch(mode.equalsIgnoreCase("replace"), build.expectsRecords(), terminal, clock);
         LoadReport report = new LoadReport(
                 spec.commandLine().getOut(),
                 terminal,
@@ -276,8 +287,8 @@ public final class LoadCommand implements Callable<Integer>, OptionGroups {
                     | InternalError
                     | OutOfMemoryError e) {
                 // An interrupted wait for the store ends with the store's last error.
-                return report.failure(LoadReport.explain(
-                        terminal.stop().isStopped() ? new StoppedException() : e, job.mayHaveStarted()));
+                return report.failure(inputWatch.withCount(LoadReport.explain(
+                        terminal.stop().isStopped() ? new StoppedException() : e, job.mayHaveStarted())));
             }
             if (!terminal.stop().isStopped()) {
                 job.markReported();
@@ -304,6 +315,7 @@ public final class LoadCommand implements Callable<Integer>, OptionGroups {
             boolean hasTimeout = spec.commandLine().getParseResult().hasMatchedOption("--timeout");
             RetryingCluster cluster = new RetryingCluster(
                     client.admin(),
+                    client::table,
                     settings.app(),
                     timeout,
                     hasTimeout,
@@ -329,8 +341,7 @@ public final class LoadCommand implements Callable<Integer>, OptionGroups {
                     if (isRepeatable && MountRetries.isTransient(e)) {
                         retries.backOff(e);
                     } else if (isRepeatable && retries.awaitMounts(e, input.localPaths())) {
-                        // What has appeared may be the start of an export.
-                        inputWatch.refuseChanges();
+                        inputWatch.onLateInput();
                     } else {
                         throw e;
                     }
@@ -442,11 +453,15 @@ public final class LoadCommand implements Callable<Integer>, OptionGroups {
             throw new IllegalArgumentException("--priority=" + priority.value() + ": expected " + LoadPlan.PRIORITY_MIN
                     + " to " + LoadPlan.PRIORITY_MAX);
         }
-        for (String option : List.of("--changes-only", "--min-size", "--if-newer")) {
+        for (String option : List.of("--changes-only", "--min-size", "--min-shared", "--if-newer")) {
             if (chosen != LoadMode.REPLACE
                     && spec.commandLine().getParseResult().hasMatchedOption(option)) {
                 throw new IllegalArgumentException(option + " requires --mode replace");
             }
+        }
+        if (minSharedPercent != null && (minSharedPercent < 0 || minSharedPercent > 100)) {
+            throw new IllegalArgumentException(
+                    "--min-shared=" + minSharedPercent + ": expected a percentage from 0 to 100");
         }
         LoadConditions asked = conditions.conditions();
         Instant asOf = asked.asOf().orElse(null);
@@ -471,6 +486,7 @@ public final class LoadCommand implements Callable<Integer>, OptionGroups {
                 chosen == LoadMode.REPLACE ? asked.withSizeGuard() : asked,
                 conditions.isIfNewer(),
                 conditions.minSizePercent(),
+                minSharedPercent == null ? OptionalInt.empty() : OptionalInt.of(minSharedPercent),
                 Stream.of("--changes-only", "--delete")
                         .filter(spec.commandLine().getParseResult()::hasMatchedOption)
                         .toList(),

@@ -12,6 +12,7 @@ final class LoadFailure extends RuntimeException {
         BAD_INPUT(1),
         USAGE(2),
         TOO_SMALL(3),
+        TOO_DIFFERENT(3),
         FAILED(4),
         NOT_NEWER(4),
         NOT_STARTED(5),

@@ -4,6 +4,7 @@ import dev.sluice.bulkload.build.BuildException;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.fileset.SourceException;
 import dev.sluice.bulkload.fileset.TableFacts;
+import dev.sluice.bulkload.store.FileSetSource;
 import dev.sluice.bulkload.work.StoppedException;
 import java.io.IOException;
 import java.util.List;
@@ -15,6 +16,7 @@ interface LoadInput extends AutoCloseable {
      * A set that the cluster can load.
      *
      * @param location in the cluster's store {@code provider}
+     * @param source the same set, as this machine reads it
      * @param rows 0 if the set does not record them
      */
     record Prepared(
@@ -22,6 +24,7 @@ interface LoadInput extends AutoCloseable {
             SetValidity lifetime,
             String provider,
             FileSetLocation location,
+            FileSetSource source,
             int partitions,
             long rows,
             long bytes) {}

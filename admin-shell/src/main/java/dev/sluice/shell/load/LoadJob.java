@@ -2,9 +2,7 @@ package dev.sluice.shell.load;
 
 import dev.sluice.bulkload.build.BuildException;
 import dev.sluice.bulkload.fileset.BulkLoadInfo;
-import dev.sluice.bulkload.fileset.ColumnCounts;
 import dev.sluice.bulkload.fileset.SourceException;
-import dev.sluice.bulkload.fileset.TableFacts;
 import dev.sluice.bulkload.store.BlockStoreException;
 import dev.sluice.bulkload.store.MountPoints;
 import dev.sluice.bulkload.work.StoppedException;
@@ -165,15 +163,19 @@ final class LoadJob implements AutoCloseable {
         if (refusal.isPresent()) {
             throw new LoadFailure(LoadFailure.Kind.FAILED, refusal.get());
         }
+        TableComparison comparison = new TableComparison(cluster, settings, writer, clock);
+        comparison.prepare();
         LoadInput.Prepared set = prepare(cluster, input, writer, partitions);
         check.setContent(set.identity().content())
                 .setExpiresAtMs(set.lifetime().expiresAtMs())
                 .setInput(input.describe());
         if (settings.isDryRun()) {
+            comparison.compare(cluster.target(), set, input.table());
             return forecast(cluster, set, check);
         }
         while (result.isEmpty()) {
-            LoadStarter.Outcome outcome = starting.start(set, check);
+            LoadStarter.Outcome outcome =
+                    starting.start(set, check, (target, current) -> comparison.compare(target, current, input.table()));
             result = outcome instanceof LoadStarter.Started started
                     ? await(cluster, starting, started.load(), writer, input)
                     : applyVerdict(((LoadStarter.Served) outcome).verdict());
@@ -221,7 +223,10 @@ final class LoadJob implements AutoCloseable {
             cluster.restartTimeout();
             verdict = cluster.judge(asOf, check.setContent(identity.get().content()));
         }
-        return applyVerdict(verdict);
+        // The served export may be the beginning of this one, or yesterday's. Only the build counts its records.
+        return verdict.getOrder() == ExportOrder.SERVED && arguments.expectsRecords()
+                ? Optional.empty()
+                : applyVerdict(verdict);
     }
 
     /** Returns the result if the app already serves the export. Warns or fails if the export is not newer. */
@@ -246,9 +251,6 @@ final class LoadJob implements AutoCloseable {
             throws BuildException, SourceException, IOException, StoppedException {
         LoadInput.Prepared set = input.prepare(writer, writer.target().getAppId(), partitions);
         cluster.restartTimeout();
-        if (settings.mode() == LoadMode.REPLACE && writer.target().getAppId() != 0) {
-            input.table().ifPresent(table -> warnOfColumns(cluster, table, writer.target()));
-        }
         if (input.hasOnlyExpiredRows() && settings.isGuarded(cluster.target())) {
             // The meta server's guard accepts such a set if the app has no live rows either.
             throw new LoadFailure(
@@ -258,23 +260,6 @@ final class LoadJob implements AutoCloseable {
                             + "'. Check the job that produced the expiry times; to load it anyway, use --force");
         }
         return set;
-    }
-
-    private void warnOfColumns(RetryingCluster cluster, TableFacts table, QueryLoadTargetResponse beforeBuild) {
-        QueryLoadTargetResponse served;
-        try {
-            served = cluster.queryColumnCountsWithoutRetry();
-        } catch (ClientException e) {
-            served = beforeBuild.deepCopy().setHint(String.valueOf(e.getMessage()));
-        }
-        table.findLostFields(served.getLoadedFields()).ifPresent(terminal::warn);
-        if (served.isSetServedValues()) {
-            new ColumnCounts(table.entities(), table.values())
-                    .findWarning(new ColumnCounts(served.getServedEntities(), served.getServedValues()))
-                    .ifPresent(terminal::warn);
-        } else if (!served.getHint().isEmpty()) {
-            terminal.warn("could not check for columns that have lost their values: " + served.getHint());
-        }
     }
 
     /** Makes the next run load the same input again. This must be the last step before the process exits with 0. */

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ParameterException;
 
 /** Prints the result of a run on standard output, and a failure on standard error. */
@@ -105,12 +106,13 @@ record LoadReport(
     }
 
     private void printJson(String result, int exitCode, Map<String, Object> details, String message) {
-        Map<String, Object> fields = new LinkedHashMap<>();
+        Map<String, @Nullable Object> fields = new LinkedHashMap<>();
         fields.put("result", result);
         fields.put("exit_code", exitCode);
         fields.put("app", app);
         fields.put("mode", mode);
         fields.putAll(details);
+        fields.putAll(terminal.facts());
         fields.put("seconds", terminal.elapsedMs() / 1000.0);
         fields.put("message", message);
         fields.put("warnings", List.copyOf(terminal.warnings()));

@@ -15,6 +15,7 @@ import java.util.OptionalInt;
  *
  * @param root empty for the cluster's default
  * @param minSizePercent empty if the app's env or the default applies
+ * @param minSharedPercent empty if the comparison with the served rows rejects nothing
  * @param optionsOfFormat7 the given options that make a set which an older cluster refuses
  */
 record LoadSettings(
@@ -26,6 +27,7 @@ record LoadSettings(
         LoadConditions conditions,
         boolean ifNewer,
         OptionalInt minSizePercent,
+        OptionalInt minSharedPercent,
         List<String> optionsOfFormat7,
         boolean isDryRun) {
     /** Whether the size guard applies to a load of this app. */

@@ -1,8 +1,6 @@
 package dev.sluice.shell.load;
 
 import dev.sluice.bulkload.fileset.SourceException;
-import dev.sluice.bulkload.store.FileSetSource;
-import dev.sluice.bulkload.store.RetryingStore;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.client.ClientException;
 import dev.sluice.client.LoadTargets;
@@ -130,9 +128,15 @@ final class LoadStarter {
 
     record Served(ExportVerdict verdict) implements Outcome {}
 
-    Outcome start(LoadInput.Prepared prepared, ExportCheck check)
+    /** The last check of a set, which is repeated if another load has changed the app since. */
+    interface Gate {
+        void pass(QueryLoadTargetResponse target, LoadInput.Prepared set) throws StoppedException;
+    }
+
+    Outcome start(LoadInput.Prepared prepared, ExportCheck check, Gate gate)
             throws SourceException, IOException, StoppedException {
         LoadInput.Prepared set = prepared;
+        long checkedAfter = -1;
         MountRetries retries = new MountRetries(settings.storeArgs(), terminal);
         while (true) {
             QueryLoadTargetResponse target = cluster.target();
@@ -147,17 +151,17 @@ final class LoadStarter {
             } else if (target.getPartitionCount() != set.partitions()
                     && set.location().equals(runs.setInCluster(writer.run()))) {
                 // Another client has created the app during the build.
-                set = writer.reshard(
-                        new FileSetSource(new RetryingStore(runs.store(), terminal.stop()), runs.set(writer.run())),
-                        set.identity(),
-                        set.lifetime(),
-                        target.getPartitionCount());
+                set = writer.reshard(set.source(), set.identity(), set.lifetime(), target.getPartitionCount());
                 cluster.restartTimeout();
             } else if (running.isPresent()) {
                 await(
                         "load " + running.get().getLoadId() + " of app '" + settings.app()
                                 + "' has not ended (query_bulk_load_status shows it; a held load waits for publish_bulk_load or cancel_bulk_load)");
             } else {
+                if (checkedAfter != latestLoad(target)) {
+                    checkedAfter = latestLoad(target);
+                    gate.pass(target, set);
+                }
                 Optional<Outcome> outcome = request(set, check, target, retries);
                 if (outcome.isPresent()) {
                     return outcome.get();
@@ -170,16 +174,12 @@ final class LoadStarter {
     private Optional<Outcome> request(
             LoadInput.Prepared set, ExportCheck check, QueryLoadTargetResponse target, MountRetries retries)
             throws IOException, StoppedException {
-        long latest = target.getLoads().stream()
-                .mapToLong(TargetLoad::getLoadId)
-                .max()
-                .orElse(0);
         StartRecord start = new StartRecord(
                 set.identity().fingerprint(),
                 set.provider(),
                 set.location().directory(),
                 settings.mode().getValue(),
-                latest,
+                latestLoad(target),
                 set.rows(),
                 set.bytes(),
                 set.lifetime().staleAtMs());
@@ -224,6 +224,10 @@ final class LoadStarter {
             await(e.hint().isEmpty() ? String.valueOf(e.getMessage()) : e.hint());
             return Optional.empty();
         }
+    }
+
+    private static long latestLoad(QueryLoadTargetResponse target) {
+        return target.getLoads().stream().mapToLong(TargetLoad::getLoadId).max().orElse(0);
     }
 
     private void await(String reason) throws StoppedException {

@@ -72,7 +72,11 @@ record LoadWatch(RetryingCluster cluster, LoadSettings settings, RunConsole term
                         terminal.summary().clear();
                         terminal.summary()
                                 .addAll(LoadSummary.describe(
-                                        cluster.admin(), status, LocalTimeZone.get(), terminal::warn));
+                                        cluster.admin(),
+                                        status,
+                                        LocalTimeZone.get(),
+                                        terminal.changes().get(),
+                                        terminal::warn));
                     }
                     return End.SUCCEEDED;
                 }

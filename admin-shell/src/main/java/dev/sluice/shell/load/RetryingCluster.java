@@ -6,6 +6,7 @@ import dev.sluice.client.AdminClient;
 import dev.sluice.client.ClientException;
 import dev.sluice.client.LoadTargets;
 import dev.sluice.client.OperationTracker;
+import dev.sluice.client.Table;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.time.Clock;
 import dev.sluice.wire.bulkload.ExportCheck;
@@ -17,6 +18,7 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +37,7 @@ final class RetryingCluster {
     static final long PAUSE_MS = 200;
 
     private final AdminClient admin;
+    private final Function<String, Table> tables;
     private final String app;
     private final long timeoutMs;
     private final StopSignal stop;
@@ -49,6 +52,7 @@ final class RetryingCluster {
     /** @param waitsForFirstAnswer whether the whole timeout also applies to a cluster that has never answered */
     RetryingCluster(
             AdminClient admin,
+            Function<String, Table> tables,
             String app,
             Duration timeout,
             boolean waitsForFirstAnswer,
@@ -58,6 +62,7 @@ final class RetryingCluster {
         this.isAddressTrusted = waitsForFirstAnswer;
         this.notices = notices;
         this.admin = admin;
+        this.tables = tables;
         this.app = app;
         this.clock = clock;
         this.timeoutMs = timeout.toMillis();
@@ -78,6 +83,10 @@ final class RetryingCluster {
 
     AdminClient admin() {
         return admin;
+    }
+
+    Table table() {
+        return tables.apply(app);
     }
 
     /** Starts the timeout again, after work that does not count as waiting. */
@@ -153,9 +162,10 @@ final class RetryingCluster {
         return target.isSetVerdict() ? target.getVerdict() : new ExportVerdict();
     }
 
-    /** Also counts the values in the app's columns. Not retried, because only warnings depend on it. */
-    QueryLoadTargetResponse queryColumnCountsWithoutRetry() {
-        return new LoadTargets(admin).query(new QueryLoadTargetRequest(app).setWantsColumns(true));
+    /** Also counts the app's rows, and optionally the values in its columns. Not retried, because a load does not depend on it. */
+    QueryLoadTargetResponse querySizeWithoutRetry(boolean needsColumns) {
+        return new LoadTargets(admin)
+                .query(new QueryLoadTargetRequest(app).setWantsRows(true).setWantsColumns(needsColumns));
     }
 
     /**

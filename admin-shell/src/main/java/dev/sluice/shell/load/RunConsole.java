@@ -8,14 +8,20 @@ import dev.sluice.shell.display.DisplayFormats;
 import dev.sluice.shell.display.ProgressDisplay;
 import java.io.PrintWriter;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The user's side of a run: one progress display on standard error for all steps, and Ctrl-C.
  *
  * @param summary what a terminal shows instead of the released result line; empty until a load has succeeded or is held
+ * @param changes the summary's sentences about the comparison with the served rows
+ * @param facts the fields that the JSON result has even after a failure
  */
 record RunConsole(
         PrintWriter err,
@@ -24,6 +30,8 @@ record RunConsole(
         long startMs,
         Set<String> warnings,
         List<String> summary,
+        AtomicReference<String> changes,
+        Map<String, @Nullable Object> facts,
         boolean isJson) {
     private static final Clock CLOCK = new SystemClock();
 
@@ -35,6 +43,8 @@ record RunConsole(
                 CLOCK.nowMs(),
                 new LinkedHashSet<>(),
                 new ArrayList<>(),
+                new AtomicReference<>(""),
+                new LinkedHashMap<>(),
                 isJson);
     }
 

@@ -16,6 +16,7 @@ import dev.sluice.bulkload.store.FileSetSource;
 import dev.sluice.bulkload.store.GroupAccess;
 import dev.sluice.bulkload.store.PartitionSource;
 import dev.sluice.bulkload.store.Patience;
+import dev.sluice.bulkload.store.RetryingStore;
 import dev.sluice.bulkload.transfer.PartitionCopies;
 import dev.sluice.bulkload.transfer.TransferThrottle;
 import dev.sluice.bulkload.verify.StoredFileVerifier;
@@ -69,6 +70,7 @@ record RunFileSetWriter(
                 lifetime,
                 runs.rootInCluster().getProvider(),
                 runs.setInCluster(run),
+                new FileSetSource(new RetryingStore(runs.store(), terminal.stop()), location()),
                 partitions,
                 rows,
                 bytes);

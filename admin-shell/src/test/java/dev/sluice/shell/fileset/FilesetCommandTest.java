@@ -318,8 +318,8 @@ class FilesetCommandTest {
         assertThat(build(hive, "--delimiter=\\x01")).as(err.toString()).isZero();
         assertThat(build(rows, "--encoding=unheard-of")).isEqualTo(2);
         assertThat(err.toString()).contains("--encoding=unheard-of: unknown encoding");
-        assertThat(build(rows, "--delimiter=;;")).isEqualTo(2);
-        assertThat(err.toString()).contains("--delimiter=;;: expected one ");
+        assertThat(build(rows, "--delimiter=;\"")).isEqualTo(2);
+        assertThat(err.toString()).contains("--delimiter=;\": expected 1 to 16 characters");
     }
 
     @Test

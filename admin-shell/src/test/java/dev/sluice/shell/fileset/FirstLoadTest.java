@@ -50,7 +50,7 @@ final class FirstLoadTest {
     @MethodSource("inputsWithoutDefaultNames")
     void theSuggestedCommandWorksInAShell(List<String> input) throws Exception {
         String preview = run(0, "load", write(input.get(0), input.get(1)), "--preview");
-        assertThat(preview).contains("city", "\"Oslo\"", "replaces the rows with the same keys");
+        assertThat(preview).contains("city", "\"Oslo\"", "a replace can be rolled back", "--mode replace");
 
         String command = preview.substring(preview.lastIndexOf(" load "));
         Process shell =

@@ -40,7 +40,14 @@ final class RetryingClusterTest {
                         List.of(new HostPort("127.0.0.1", silent.getLocalPort())),
                         ClientOptions.DEFAULTS.withAdminTimeoutMs(20))) {
             RetryingCluster cluster = new RetryingCluster(
-                    client.admin(), "users", Duration.ofSeconds(40), isExplicit, clock, new StopSignal(), notice -> {});
+                    client.admin(),
+                    client::table,
+                    "users",
+                    Duration.ofSeconds(40),
+                    isExplicit,
+                    clock,
+                    new StopSignal(),
+                    notice -> {});
             if (hasAnswered) {
                 assertThat(cluster.call(() -> "answer")).isEqualTo("answer");
             }

@@ -23,6 +23,8 @@ import dev.sluice.wire.data.MultiRemoveResponse;
 import dev.sluice.wire.data.PreviewLoadRequest;
 import dev.sluice.wire.data.PreviewLoadResponse;
 import dev.sluice.wire.data.ReadResponse;
+import dev.sluice.wire.data.SampleRowsRequest;
+import dev.sluice.wire.data.SampleRowsResponse;
 import dev.sluice.wire.data.ScanRequest;
 import dev.sluice.wire.data.ScanResponse;
 import dev.sluice.wire.data.TtlResponse;
@@ -78,6 +80,10 @@ public final class DataRpcs {
     /** The client writes that a staged load keeps in one partition. Servers of 0.6.0 and earlier have no handler for it. */
     public static final Rpc<PreviewLoadRequest, PreviewLoadResponse> PREVIEW_LOAD =
             new Rpc<>("RPC_RRDB_RRDB_PREVIEW_LOAD", PreviewLoadRequest::new, PreviewLoadResponse::new);
+
+    /** Only the servers of format version 15 have a handler for it. */
+    public static final Rpc<SampleRowsRequest, SampleRowsResponse> SAMPLE_ROWS =
+            new Rpc<>("RPC_RRDB_RRDB_SAMPLE_ROWS", SampleRowsRequest::new, SampleRowsResponse::new);
 
     /** The maximum number of parts in a {@link #GET_ENTITIES} request. */
     public static final int ENTITY_PARTS_MAX = 256;

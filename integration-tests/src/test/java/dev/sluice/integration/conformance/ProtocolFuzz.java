@@ -39,6 +39,7 @@ import dev.sluice.wire.data.MultiPutRequest;
 import dev.sluice.wire.data.MultiRemoveRequest;
 import dev.sluice.wire.data.Mutate;
 import dev.sluice.wire.data.PreviewLoadRequest;
+import dev.sluice.wire.data.SampleRowsRequest;
 import dev.sluice.wire.data.ScanRequest;
 import dev.sluice.wire.data.UpdateRequest;
 import dev.sluice.wire.data.WriteEntitiesRequest;
@@ -338,6 +339,7 @@ final class ProtocolFuzz {
                         new WriteEntitiesRequest(List.of(
                                 new EntityOperation(EntityOperationType.SET_FIELDS, part, List.of(part, key))))),
                 Map.entry("RPC_RRDB_RRDB_GET_SCANNER", new GetScannerRequest().setStartKey(key)),
+                Map.entry("RPC_RRDB_RRDB_SAMPLE_ROWS", new SampleRowsRequest(random.nextInt())),
                 Map.entry("RPC_RRDB_RRDB_PREVIEW_LOAD", new PreviewLoadRequest(random.nextLong(), key)),
                 Map.entry("RPC_RRDB_RRDB_SCAN", new ScanRequest(random.nextLong())),
                 Map.entry("RPC_RRDB_RRDB_CLEAR_SCANNER", WireLong.of(random.nextLong())),

@@ -7,11 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import dev.sluice.bulkload.input.testing.ExportWriter;
 import dev.sluice.testing.Effort;
+import java.io.IOException;
 import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
+import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.Callable;
@@ -152,6 +154,83 @@ final class ChangingInputTest extends LoadCommandFixture {
         Files.createFile(input.resolve("part-6.csv"));
         run.join().exits(5);
         assertRows("old", 100);
+    }
+
+    /** A slash ends a line. The clock stands still, so a wait for the writer would never end. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '!', textBlock = """
+            a.csv     ! hash_key,value/a,1/b,2/b,3/ ! replace ! 0
+            a.csv     ! hash_key,value/a,1/b,2/     ! replace ! 5
+            a.csv     ! hash_key,value/a,1/b,2/     ! merge   ! 5
+            a.csv     ! hash_key,value/a,1/b,2/c,3/d,4/ ! merge ! 1
+            a.csv     ! hash_key,value/a,1/b/c,3/   ! replace ! 1
+            a.csv     ! id,value/a,1/b,2/c,3/       ! replace ! 1
+            a.csv     ! hash_key,value/a,1/b        ! replace ! 5
+            a.csv     ! hash_key,value/a,"1         ! replace ! 5
+            a.csv     ! hash_key,value/             ! replace ! 5
+            a.csv     ! hash_k                      ! replace ! 5
+            a.csv.gz  ! ''                          ! replace ! 5
+            a.jsonl   ! {"hash_key":1,"value":1}/{"ha ! replace ! 5
+            a.jsonl   ! {"hash_key":1,"value":1}/{]/ ! replace ! 1
+            a.json    ! [{"hash_key":1,"value":1},/ ! replace ! 5
+            a.parquet ! PAR1                        ! replace ! 5
+            """)
+    void aCountTellsAnUnfinishedExportFromABadOne(String name, String text, String mode, int exitCode)
+            throws IOException {
+        clockRate = 0;
+        Path file = Files.writeString(directory.resolve(name), text.replace('/', '\n'));
+        load(file.toString(), "--expect-records=3", "--mode=" + mode, "--partitions=1")
+                .exits(exitCode);
+        if (exitCode != 0) {
+            assertAppIsMissing();
+        }
+    }
+
+    @Test
+    void aCountIncludesSkippedRecordsAndDoubtsOnlyACutLastLine() throws Exception {
+        clockRate = 0;
+        Path file = Files.writeString(directory.resolve("a.csv"), "hash_key,value\nbad\nkey0,mo");
+        String[] arguments = with(REPLACE, file.toString(), "--expect-records=2", "--max-errors=1");
+        CompletableFuture<Run> run = loadUntil("its writer has finished", arguments);
+        Files.writeString(file, "n0\n", StandardOpenOption.APPEND);
+        run.join().exits(5);
+        load(arguments).exits(0);
+        assertRows("mon", 1);
+    }
+
+    @Test
+    void aServedExportIsCountedTooAndAMissingOneIsRetried() throws IOException {
+        replace("a", 1, "--if-newer").exits(0);
+        replace("a", 1, "--if-newer", "--expect-records=11").exits(5);
+        assertThat(replace("a", 1, "--if-newer", "--expect-records=10").exits(0).result())
+                .isEqualTo("already_served");
+        load(directory.resolve("late.csv").toString(), "--expect-records=1").exits(5);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "users.parquet.tmp, _SUCCESS",
+        ".spark-staging-1, _SUCCESS",
+        "users, .part-0.csv.loaded",
+        "users, .part-9.csv.LOADED",
+        "users, _status.json.tmp"
+    })
+    void aFinishedExportLoadsWhateverItsNames(String name, String marker) throws IOException {
+        Path input = Files.move(ExportWriter.writeMonday(directory).toRealPath(), directory.resolve(name));
+        Files.writeString(input.resolve(marker), "x");
+        load(with(REPLACE, input.toString())).exits(0);
+    }
+
+    @Test
+    void aLateExportMustBeQuietForAMinute() throws Exception {
+        Path input = Files.createDirectory(directory.resolve("exports")).resolve("users/today");
+        clockRate = 0;
+        clockAhead = Duration.ofSeconds(40);
+        CompletableFuture<Run> run = loadUntil("waiting:", with(REPLACE, input.toString()));
+        Files.move(ExportWriter.writeMonday(input.resolveSibling("next")).toRealPath(), input);
+        awaitMessage(run, "its writer has finished");
+        Files.createFile(input.resolve("part-5.csv"));
+        run.join().exits(5);
     }
 
     private String servedDay() {

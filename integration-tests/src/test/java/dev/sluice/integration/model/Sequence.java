@@ -775,6 +775,8 @@ final class Sequence {
             assertThat(digests.rows()).isEqualTo(found.size());
         });
         ReadComparison.assertReads(cluster.readersTable(app), SequenceCluster.SORT_KEY, model.rows());
+        ReadComparison.assertSample(
+                cluster.table(app), SequenceCluster.SORT_KEY, model.rows().keySet());
         assertThat(cluster.table(app).estimateEntities().join())
                 .as("entities")
                 .isEqualTo(found.keySet().stream()

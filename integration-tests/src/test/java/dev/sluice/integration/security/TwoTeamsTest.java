@@ -113,6 +113,25 @@ class TwoTeamsTest {
     }
 
     @Test
+    void aLoaderWhoMayNotReadComparesNothing() throws IOException {
+        loadRow("carl", app, "replace");
+        run("olga", "set_app_envs replica_access_controller.readers ada");
+        await().untilAsserted(() ->
+                assertThat(loadRow("olga", app, "replace")).contains("no rows were compared", "may not read"));
+        assertThat(tool(
+                        new LoadCommand(),
+                        "olga",
+                        4,
+                        store + "/rows.csv",
+                        "--app=" + app,
+                        "--root=" + store,
+                        "--mode=replace",
+                        "--min-shared=50"))
+                .contains("may not read")
+                .doesNotContain("built");
+    }
+
+    @Test
     void aQuotaRefusesLoadsAndWrites() throws Exception {
         cluster.buildSet(store, app, "first" + new BigInteger(200_000, new Random(1)).toString(36));
         run("carl", load(store));

@@ -211,6 +211,7 @@ final class ModeledApp {
         Map<String, String> texts = new TreeMap<>();
         expected().forEach((key, value) -> texts.put(key, value.text()));
         ReadComparison.assertReads(cluster.reader().table(name()), SORT_KEY, texts);
+        ReadComparison.assertSample(table(), SORT_KEY, texts.keySet());
     }
 
     void assertRows(Table table, Map<String, Value> expected) {

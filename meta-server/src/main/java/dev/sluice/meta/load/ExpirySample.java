@@ -8,9 +8,9 @@ import dev.sluice.bulkload.store.BlockStoreException;
 import dev.sluice.bulkload.store.PartitionSource;
 import dev.sluice.bulkload.table.TableBlocks;
 import dev.sluice.bulkload.table.UnsupportedTableLayoutException;
+import dev.sluice.bulkload.transfer.RowLookup;
 import dev.sluice.common.data.StoredValue;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -108,7 +108,7 @@ final class ExpirySample {
     }
 
     private void sample(SstFile file, long start) throws IOException, UnsupportedTableLayoutException {
-        TableBlocks blocks = new TableBlocks((target, position) -> read(file, target, position), file.size());
+        TableBlocks blocks = RowLookup.blocksOf(source, file);
         byte[] previousBound = new byte[0];
         while (blocks.next()) {
             byte[] bound = blocks.upperBound();
@@ -145,21 +145,5 @@ final class ExpirySample {
         if (heldBytes > HELD_BYTES_MAX) {
             throw new LimitException("the sample exceeds " + HELD_BYTES_MAX + " bytes");
         }
-    }
-
-    private int read(SstFile file, ByteBuffer target, long position) throws IOException {
-
-        int length = target.remaining();
-        try (InputStream in = source.open(file, position, length)) {
-            byte[] bytes = in.readNBytes(length);
-            if (bytes.length < length) {
-                throw new BlockStoreException(
-                        BlockStoreException.Kind.TRANSIENT,
-                        source.filePath(file) + ": the transfer ended after " + bytes.length + " of " + length
-                                + " bytes");
-            }
-            target.put(bytes);
-        }
-        return length;
     }
 }

@@ -122,8 +122,8 @@ public record LoadTargetHandler(
                     .thenApply(
                             refusal -> refusal.map(target::setCreationRefusal).orElse(target));
         }
-        if (request.isWantsColumns() && target.getAppId() != 0) {
-            return addColumns(state, target);
+        if ((request.isWantsColumns() || request.isWantsRows()) && target.getAppId() != 0) {
+            return addSize(state, target, request.isWantsColumns());
         }
         if (!request.isSetPlace() && !request.isWantsRoots() && !request.isWantsHeldLoad()) {
             return CompletableFuture.completedFuture(target);
@@ -158,10 +158,14 @@ public record LoadTargetHandler(
     }
 
     /** If a primary does not answer, the hint says so. */
-    private CompletableFuture<QueryLoadTargetResponse> addColumns(MetaState state, QueryLoadTargetResponse target) {
+    private CompletableFuture<QueryLoadTargetResponse> addSize(
+            MetaState state, QueryLoadTargetResponse target, boolean needsColumns) {
         long now = SizeGuard.now(leader);
-        return SizeGuard.sizeOf(state, state.requireApp(target.getAppId()), true, now, primaries)
+        App app = state.requireApp(target.getAppId());
+        target.setHasLoadedRows(SizeGuard.findLoaded(state, app, now).isPresent());
+        return SizeGuard.sizeOf(state, app, needsColumns, now, primaries)
                 .thenApply(size -> {
+                    Optional.ofNullable(size.liveAt(now).rows()).ifPresent(target::setServedRows);
                     if (size.table() == null) {
                         return target;
                     }

@@ -138,7 +138,7 @@ public final class SizeGuard {
     }
 
     /** A set without live rows says nothing about the rows that were written after it. */
-    private static Optional<SetSize> findLoaded(MetaState state, App app, long now) {
+    static Optional<SetSize> findLoaded(MetaState state, App app, long now) {
         return state.loads().sizesOf(app.id()).baseline().filter(size -> !isEmpty(size.liveAt(now)));
     }
 

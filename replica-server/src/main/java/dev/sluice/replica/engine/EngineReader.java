@@ -7,6 +7,11 @@ public interface EngineReader extends ReadableRows {
         return 0;
     }
 
+    /** Estimated size of the stored rows before a key, to within a block of each file. Omits the rows that are only in memory. */
+    default long estimatedBytesBefore(byte[] key) {
+        return 0;
+    }
+
     /** Disk and memory usage; {@link EngineSize#UNKNOWN} if not available. */
     default EngineSize size() {
         return EngineSize.UNKNOWN;

@@ -23,6 +23,7 @@ import dev.sluice.replica.engine.EngineSnapshot;
 import dev.sluice.replica.engine.EntityCount;
 import dev.sluice.replica.engine.EntityFilter;
 import dev.sluice.replica.engine.ReadableRows;
+import dev.sluice.replica.engine.RowSample;
 import dev.sluice.replica.mutation.Change.RowChange;
 import dev.sluice.replica.traffic.RequestKind;
 import dev.sluice.wire.Blob;
@@ -262,6 +263,18 @@ final class ReadHandlers {
                 (replica, rows, rules, nothing, memory) -> new CountResponse()
                         .setCount(EntityCount.estimate(
                                 replica.rows(), rules.values().format(), StoredValue.expiryNow(clock.wallMs()))),
+                reply -> 0,
+                false);
+        on(
+                handlers,
+                RequestKind.SCAN,
+                DataRpcs.SAMPLE_ROWS,
+                (request, rules, partition) -> true,
+                (replica, rows, rules, request, memory) -> new RowSample(
+                                rules.values().format(),
+                                StoredValue.expiryNow(clock.wallMs()),
+                                replica.gpid().partitionIndex())
+                        .take(replica.rows(), request.getRuns(), memory::reserveRow),
                 reply -> 0,
                 false);
         onEntities(handlers);

@@ -87,6 +87,11 @@ public final class CorruptionReportingEngine implements EngineReader, EngineMain
     }
 
     @Override
+    public long estimatedBytesBefore(byte[] key) {
+        return watch(() -> reader.estimatedBytesBefore(key));
+    }
+
+    @Override
     public EngineSize size() {
         return watch(reader::size);
     }

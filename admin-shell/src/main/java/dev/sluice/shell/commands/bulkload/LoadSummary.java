@@ -27,12 +27,19 @@ import org.jspecify.annotations.Nullable;
 public record LoadSummary(String result, String undo) {
     /** Returns the lines for a load that has ended. A loss of client writes is a warning instead. */
     public static List<String> describe(AdminClient admin, LoadStatus end, ZoneId zone, Consumer<String> warning) {
+        return describe(admin, end, zone, "", warning);
+    }
+
+    /** Also has the given sentences about what a successful load has changed. */
+    public static List<String> describe(
+            AdminClient admin, LoadStatus end, ZoneId zone, String changes, Consumer<String> warning) {
         String load = "The last load of app '" + end.app() + "' ";
         List<String> lines = new ArrayList<>();
         switch (end.status()) {
             case BLS_SUCCEED -> {
                 LoadSummary summary = of(admin, end.app(), end.loadId(), zone, load + "has succeeded.");
                 lines.addAll(Screen.current().wrap("", summary.result, Integer.MAX_VALUE));
+                lines.addAll(Screen.current().wrap("", changes, Integer.MAX_VALUE));
                 LoadView.reportWrites(
                         end,
                         note -> lines.add(

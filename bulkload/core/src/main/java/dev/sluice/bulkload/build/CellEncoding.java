@@ -1,10 +1,15 @@
 package dev.sluice.bulkload.build;
 
 import dev.sluice.common.Internal;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.HashSet;
 import java.util.List;
-import java.util.function.Predicate;
+import java.util.Set;
+import java.util.StringTokenizer;
 
 /**
  * How an export wrote a cell that text cannot hold verbatim. Each row lists its encoded cells in the column {@value #COLUMN}, as in
@@ -19,52 +24,70 @@ public enum CellEncoding {
 
     public static final String COLUMN = "sluice_encoding";
 
-    private static final int ENTRIES_MAX = 16;
-
-    /** The entry that declares this encoding for a column. */
+    /** The entry that declares this encoding for a column. The name is URL-encoded, because spaces separate the entries. */
     public String entry(String column) {
-        return column + suffix();
+        return URLEncoder.encode(column, StandardCharsets.UTF_8) + suffix();
     }
 
-    /**
-     * Returns the original bytes of a cell.
-     *
-     * @param entries the row's cell in {@value #COLUMN}
-     * @param exists whether the input has a column of that name
-     */
-    public static byte[] decode(byte[] cell, String column, String entries, Predicate<String> exists, long line)
-            throws BadRowException {
-        if (entries.isEmpty()) {
-            return cell;
-        }
-        List<String> listed = List.of(entries.split(" ", ENTRIES_MAX));
-        for (String entry : listed) {
-            if (!isEntry(entry)) {
-                throw new BadRowException(
-                        line,
-                        COLUMN
-                                + " is invalid, expected entries such as value=base64 or sort_key=apostrophe, separated by spaces");
+    /** The encodings of one record's cells. */
+    public record Declared(Set<String> entries, long line) {
+        public static final Declared NONE = new Declared(Set.of(), 0);
+
+        /**
+         * Parses a record's cell in {@value #COLUMN}.
+         *
+         * @param columns those that the input has
+         */
+        public static Declared parse(String text, List<String> columns, long line) throws BadRowException {
+            if (text.isEmpty()) {
+                return NONE;
             }
-            // A renamed column would silently stay encoded.
-            if (!exists.test(entry.substring(0, entry.lastIndexOf('=')))) {
-                throw new BadRowException(
-                        line,
-                        COLUMN
-                                + " names a column that the input does not have: restore the column names of the export");
+            Set<String> known = new HashSet<>(columns);
+            Set<String> entries = new HashSet<>();
+            for (StringTokenizer words = new StringTokenizer(text, " "); words.hasMoreTokens(); ) {
+                String entry = words.nextToken();
+                if (!isEntry(entry)) {
+                    throw new BadRowException(
+                            line,
+                            COLUMN
+                                    + " is invalid, expected entries such as value=base64 or sort_key=apostrophe, separated by spaces");
+                }
+                int end = entry.lastIndexOf('=');
+                String name = entry.substring(0, end);
+                String column = known.contains(urlDecoded(name)) ? urlDecoded(name) : name;
+                // A renamed column would silently stay encoded.
+                if (!known.contains(column)) {
+                    throw new BadRowException(
+                            line,
+                            COLUMN
+                                    + " names a column that the input does not have: restore the column names of the export");
+                }
+                entries.add(column + entry.substring(end));
             }
+            return new Declared(entries, line);
         }
-        byte[] bytes = cell;
-        if (listed.contains(APOSTROPHE.entry(column))) {
-            if (bytes.length == 0 || bytes[0] != '\'') {
-                throw new BadRowException(
-                        line, column + " does not begin with the apostrophe that " + COLUMN + " declares");
+
+        private static String urlDecoded(String name) {
+            return name.matches(".*%(?!\\p{XDigit}{2}).*") ? name : URLDecoder.decode(name, StandardCharsets.UTF_8);
+        }
+
+        /** Returns the original bytes of a cell. */
+        public byte[] decode(byte[] cell, String column) throws BadRowException {
+            byte[] bytes = cell;
+            if (entries.contains(column + APOSTROPHE.suffix())) {
+                if (bytes.length == 0 || bytes[0] != '\'') {
+                    throw new BadRowException(
+                            line, column + " does not begin with the apostrophe that " + COLUMN + " declares");
+                }
+                bytes = Arrays.copyOfRange(bytes, 1, bytes.length);
             }
-            bytes = Arrays.copyOfRange(bytes, 1, bytes.length);
-        }
-        try {
-            return listed.contains(BASE64.entry(column)) ? Base64.getDecoder().decode(bytes) : bytes;
-        } catch (IllegalArgumentException e) {
-            throw new BadRowException(line, column + " is not the Base64 that " + COLUMN + " declares");
+            try {
+                return entries.contains(column + BASE64.suffix())
+                        ? Base64.getDecoder().decode(bytes)
+                        : bytes;
+            } catch (IllegalArgumentException e) {
+                throw new BadRowException(line, column + " is not the Base64 that " + COLUMN + " declares");
+            }
         }
     }
 

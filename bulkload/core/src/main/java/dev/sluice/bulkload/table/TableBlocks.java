@@ -47,15 +47,39 @@ public final class TableBlocks {
         return index.key();
     }
 
+    /** Reads the block, and visits only the rows with the given keys, which are in ascending order. */
+    public void forRows(Iterable<byte[]> keys, RowVisitor visitor) throws IOException, UnsupportedTableLayoutException {
+        entries.begin(blocks.block(index.offset(), index.length()));
+        boolean hasRow = false;
+        for (byte[] key : keys) {
+            int order = hasRow ? compareRowWith(key) : -1;
+            while (order < 0 && entries.hasNext()) {
+                entries.next();
+                hasRow = true;
+                order = compareRowWith(key);
+            }
+            if (order == 0) {
+                visitor.visit(key, entries.array(), entries.valueOffset(), entries.valueLength());
+            }
+        }
+    }
+
+    private int compareRowWith(byte[] key) throws UnsupportedTableLayoutException {
+        return Arrays.compareUnsigned(entries.key().array(), 0, keyLength(), key, 0, key.length);
+    }
+
+    private int keyLength() throws UnsupportedTableLayoutException {
+        require(entries.key().length() >= Long.BYTES, "a key has no sequence number");
+        return entries.key().length() - Long.BYTES;
+    }
+
     /** Reads the block. */
     public void forEachRow(RowVisitor visitor) throws IOException, UnsupportedTableLayoutException {
         entries.begin(blocks.block(index.offset(), index.length()));
         while (entries.hasNext()) {
             entries.next();
-            int keyLength = entries.key().length() - Long.BYTES;
-            require(keyLength >= 0, "a key has no sequence number");
             visitor.visit(
-                    Arrays.copyOf(entries.key().array(), keyLength),
+                    Arrays.copyOf(entries.key().array(), keyLength()),
                     entries.array(),
                     entries.valueOffset(),
                     entries.valueLength());

@@ -243,6 +243,22 @@ public final class FileSetBuilder {
     public BuildResult build(
             RowSource rows, StopSignal stop, Consumer<BuildProgress> listener, BadRowListener badRowListener)
             throws BuildException, IOException, StoppedException {
+        return build(rows, stop, listener, badRowListener, records -> {});
+    }
+
+    /** Judges the number of records in the input, including the skipped ones, before any file is stored. */
+    public interface RecordCountCheck {
+        void require(long records) throws IOException;
+    }
+
+    /** Builds the set, unless the check refuses the input. */
+    public BuildResult build(
+            RowSource rows,
+            StopSignal stop,
+            Consumer<BuildProgress> listener,
+            BadRowListener badRowListener,
+            RecordCountCheck count)
+            throws BuildException, IOException, StoppedException {
         FileSetUploader set = new FileSetUploader(
                 store, location, options.hasSidecars(), new Patience(store, stop), options.nowWallMs());
         GroupAccess.createDirectories(options.temporaryDirectory());
@@ -270,7 +286,7 @@ public final class FileSetBuilder {
                             ? DuplicateKeys.refused("--duplicates=allow")
                             : DuplicateKeys.allowed(rows.fieldNames().isPresent()));
             try (BuildSorter ignored = build.sorter) {
-                BuildResult result = build.run(rows);
+                BuildResult result = build.run(rows, count);
                 isComplete = true;
                 return result;
             }
@@ -362,9 +378,9 @@ public final class FileSetBuilder {
             this.badRowListener = badRowListener;
         }
 
-        BuildResult run(RowSource rows) throws BuildException, IOException, StoppedException {
+        BuildResult run(RowSource rows, RecordCountCheck count) throws BuildException, IOException, StoppedException {
             try {
-                return readAndWrite(rows);
+                return readAndWrite(rows, count);
             } catch (InternalError e) {
                 // This is how the JVM reports that a memory-mapped file was truncated.
                 sorter.requireSameFiles();
@@ -372,11 +388,13 @@ public final class FileSetBuilder {
             }
         }
 
-        private BuildResult readAndWrite(RowSource rows) throws BuildException, IOException, StoppedException {
+        private BuildResult readAndWrite(RowSource rows, RecordCountCheck count)
+                throws BuildException, IOException, StoppedException {
             rows.useTemporaryDirectory(temporary);
             rows.useStopSignal(stop);
             try {
                 readAll(rows);
+                count.require(rowsRead + badRows);
             } catch (IOException | BuildException e) {
                 // A stop cuts the input short, which is no fault of the input.
                 stop.throwIfStopped();

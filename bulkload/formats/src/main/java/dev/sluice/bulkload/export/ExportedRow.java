@@ -2,7 +2,6 @@ package dev.sluice.bulkload.export;
 
 import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.data.StoredValue;
-import java.time.Instant;
 import java.util.OptionalLong;
 
 /**
@@ -19,12 +18,5 @@ record ExportedRow(byte[] hashKey, byte[] sortKey, byte[] value, OptionalLong ex
                 + sortKey.length
                 + StoredValue.HEADER_BYTES
                 + value.length;
-    }
-
-    /** The expiry in ISO 8601; empty if there is none. */
-    String expiryText() {
-        return expireAtUnixSeconds.isEmpty()
-                ? ""
-                : Instant.ofEpochSecond(expireAtUnixSeconds.getAsLong()).toString();
     }
 }

@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.export;
 
+import dev.sluice.bulkload.build.Columns;
 import dev.sluice.bulkload.build.RowBytes;
 import dev.sluice.bulkload.build.RowFormat;
 import dev.sluice.bulkload.fileset.BulkLoadInfo;
@@ -11,7 +12,10 @@ import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.common.data.StoredValue;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes the rows of a set or app checkpoint to a stream, partition by partition and in key order. Layers are merged, and deleted rows are
@@ -24,7 +28,9 @@ public final class FileSetExporter {
     private final Settings settings;
     private final StopSignal stop;
     private final Consumer<Progress> listener;
+    private final @Nullable EntityTable table;
     private long rows;
+    private long records;
     private long expiredRows;
     private long largestRowBytes;
     private long longRecords;
@@ -36,8 +42,14 @@ public final class FileSetExporter {
      * @param format CSV, JSON lines or Parquet
      * @param escapesFormulas whether CSV cells that a spreadsheet would run get a leading apostrophe
      * @param nowWallMs the time at which expiry is judged
+     * @param fields empty for one record per row; otherwise the fields of one record per entity, as in {@link Columns#withFields}
      */
-    public record Settings(RowFormat format, boolean escapesFormulas, boolean includesExpired, long nowWallMs) {
+    public record Settings(
+            RowFormat format, boolean escapesFormulas, boolean includesExpired, long nowWallMs, String fields) {
+        public Settings(RowFormat format, boolean escapesFormulas, boolean includesExpired, long nowWallMs) {
+            this(format, escapesFormulas, includesExpired, nowWallMs, "");
+        }
+
         public Settings {
             if (format != RowFormat.CSV && format != RowFormat.JSON_LINES && format != RowFormat.PARQUET) {
                 throw new IllegalArgumentException(
@@ -46,7 +58,7 @@ public final class FileSetExporter {
         }
     }
 
-    /** How far the export is. It is scanning during the pass that finds the column types of a Parquet file. */
+    /** How far the export is. It is scanning during the pass that finds the columns of a table, or their types in Parquet. */
     public record Progress(boolean isScanning, int partitionsDone, int partitionCount, long rows) {}
 
     /**
@@ -56,6 +68,7 @@ public final class FileSetExporter {
      * @param largestRowBytes the largest stored size among the rows that a build accepts
      * @param longRecords rows that a build accepts from Parquet, but whose text is too long
      * @param unbuildableRows rows that a build refuses in any format, for their size, their empty key or their expiry time
+     * @param table present if the records are entities
      */
     public record Result(
             long rows,
@@ -64,31 +77,54 @@ public final class FileSetExporter {
             long escapedCells,
             long largestRowBytes,
             long longRecords,
-            long unbuildableRows) {}
+            long unbuildableRows,
+            Optional<TableResult> table) {}
+
+    /**
+     * What was written as a table.
+     *
+     * @param options with which a build reads it back
+     * @param warning present if that gives other rows
+     */
+    public record TableResult(long records, String options, Optional<String> warning) {}
 
     public FileSetExporter(PartitionCopies copies, Settings settings, StopSignal stop, Consumer<Progress> listener) {
         this.copies = copies;
         this.settings = settings;
         this.stop = stop;
         this.listener = listener;
+        this.table = settings.fields().isEmpty()
+                ? null
+                : new EntityTable(
+                        settings.fields(),
+                        name -> settings.format() != RowFormat.CSV
+                                || TextOutput.isCsvName(name, settings.escapesFormulas()));
     }
 
     /** Exports the set, and leaves the stream open. After a failure, the stream does not hold a well-formed file. */
     public Result export(BulkLoadInfo info, OutputStream out) throws SourceException, IOException, StoppedException {
-        if (settings.format() == RowFormat.PARQUET) {
+        boolean isParquet = settings.format() == RowFormat.PARQUET;
+        if (isParquet) {
             // Reports a missing plugin before the long scan.
-            ParquetOutput.open(OutputStream.nullOutputStream(), new ParquetOutput.TextColumns(true, true, true));
-            ParquetOutput parquet = ParquetOutput.open(out, textColumns(info));
-            readAll(info, row -> {
-                parquet.write(row.hashKey(), row.sortKey(), row.value(), row.expireAtUnixSeconds());
-                count(row, 0);
+            ParquetOutput.open(OutputStream.nullOutputStream(), List.of(), true);
+        }
+        List<ExportColumn> columns = table != null
+                ? tableColumns(info, table)
+                : isParquet ? typedColumns(info) : ExportColumn.ofRows(false, false, false);
+        boolean hasExpiry = table == null || table.needsExpiryColumn();
+        if (isParquet) {
+            ParquetOutput parquet = ParquetOutput.open(out, columns, hasExpiry);
+            readAll(info, record -> {
+                parquet.write(record.cells(), record.expireAtUnixSeconds());
+                count(record, 0);
             });
             parquet.finish();
-            return new Result(rows, expiredRows, 0, 0, largestRowBytes, longRecords, unbuildableRows);
+            return result(columns, 0, 0);
         }
-        TextOutput text = new TextOutput(out, settings.format() == RowFormat.CSV, settings.escapesFormulas());
+        TextOutput text =
+                new TextOutput(out, settings.format() == RowFormat.CSV, settings.escapesFormulas(), columns, hasExpiry);
         try {
-            readAll(info, row -> count(row, text.write(row)));
+            readAll(info, record -> count(record, text.write(record)));
         } catch (SourceException | IOException | StoppedException | RuntimeException | OutOfMemoryError e) {
             try {
                 text.abandon();
@@ -98,19 +134,41 @@ public final class FileSetExporter {
             throw e;
         }
         text.finish();
+        return result(columns, text.base64Cells(), text.escapedCells());
+    }
+
+    private Result result(List<ExportColumn> columns, long base64Cells, long escapedCells) {
         return new Result(
                 rows,
                 expiredRows,
-                text.base64Cells(),
-                text.escapedCells(),
+                base64Cells,
+                escapedCells,
                 largestRowBytes,
                 longRecords,
-                unbuildableRows);
+                unbuildableRows,
+                Optional.ofNullable(table)
+                        .map(entities -> new TableResult(
+                                records,
+                                "--hash-key " + columns.get(0).name()
+                                        + (columns.size() > 1 ? " --fields '*'" : " --value '*'")
+                                        + (entities.hasFieldLikeExpiry()
+                                                ? " --expire-at " + Columns.EXPORTED_EXPIRE_AT
+                                                : ""),
+                                entities.findWarning())));
+    }
+
+    private List<ExportColumn> tableColumns(BulkLoadInfo info, EntityTable entities)
+            throws SourceException, IOException, StoppedException {
+        FileSetRowReader set = setRows(info);
+        for (int partition = 0; partition < info.partitionCount(); partition++) {
+            set.read(partition, entities::survey);
+            listener.accept(new Progress(true, partition + 1, info.partitionCount(), 0));
+        }
+        return entities.columns();
     }
 
     /** Parquet declares column types before the first row, so finding the columns that hold only text takes a pass of its own. */
-    private ParquetOutput.TextColumns textColumns(BulkLoadInfo info)
-            throws SourceException, IOException, StoppedException {
+    private List<ExportColumn> typedColumns(BulkLoadInfo info) throws SourceException, IOException, StoppedException {
         FileSetRowReader set = setRows(info);
         boolean[] isText = {true, true, true};
         for (int partition = 0;
@@ -123,20 +181,30 @@ public final class FileSetExporter {
             });
             listener.accept(new Progress(true, partition + 1, info.partitionCount(), 0));
         }
-        return new ParquetOutput.TextColumns(isText[0], isText[1], isText[2]);
+        return ExportColumn.ofRows(isText[0], isText[1], isText[2]);
     }
 
-    private void readAll(BulkLoadInfo info, FileSetRowReader.Sink sink)
+    private void readAll(BulkLoadInfo info, ExportedRecord.Sink sink)
             throws SourceException, IOException, StoppedException {
         FileSetRowReader set = setRows(info);
         for (int partition = 0; partition < info.partitionCount(); partition++) {
             int done = partition;
             expiredRows += set.read(partition, row -> {
-                sink.add(row);
-                if (rows % ROWS_BETWEEN_REPORTS == 0) {
-                    listener.accept(new Progress(false, done, info.partitionCount(), rows));
+                ExportedRecord.Sink reporting = record -> {
+                    sink.add(record);
+                    if (records % ROWS_BETWEEN_REPORTS == 0) {
+                        listener.accept(new Progress(false, done, info.partitionCount(), rows));
+                    }
+                };
+                if (table == null) {
+                    reporting.add(ExportedRecord.of(row));
+                } else {
+                    table.add(row, reporting);
                 }
             });
+            if (table != null) {
+                table.finish(sink);
+            }
             listener.accept(new Progress(false, done + 1, info.partitionCount(), rows));
         }
         if (!copies.source().readInfo().equals(info)) {
@@ -149,12 +217,13 @@ public final class FileSetExporter {
         return new FileSetRowReader(copies, info, settings.includesExpired(), settings.nowWallMs(), stop);
     }
 
-    private void count(ExportedRow row, long recordBytes) {
-        rows++;
+    private void count(ExportedRecord row, long recordBytes) {
+        records++;
+        rows += row.rows();
         long expiry = row.expireAtUnixSeconds().orElse(StoredValue.EXPIRY_EPOCH_UNIX_SECONDS)
                 - StoredValue.EXPIRY_EPOCH_UNIX_SECONDS;
         if (row.storedBytes() > RowBytes.ROW_BYTES_MAX
-                || row.hashKey().length + row.sortKey().length == 0
+                || !row.hasKey()
                 || expiry == DeletionMark.EXPIRY
                 || expiry > Integer.MAX_VALUE) {
             unbuildableRows++;

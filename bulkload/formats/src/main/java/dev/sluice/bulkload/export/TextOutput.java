@@ -9,11 +9,8 @@ import java.util.Base64;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Writes rows as CSV (RFC 4180, with line feeds) or as JSON lines. {@link CellEncoding} marks the cells that are not verbatim. */
+/** Writes records as CSV (RFC 4180, with line feeds) or as JSON lines. {@link CellEncoding} marks the cells that are not verbatim. */
 final class TextOutput {
-    private static final List<String> CELL_COLUMNS =
-            List.of(Columns.DEFAULTS.hashKey(), Columns.DEFAULTS.sortKey(), Columns.DEFAULTS.value());
-
     /** The characters that start a formula, and their full-width forms, which some East Asian spreadsheets accept. */
     private static final String FORMULA_STARTS = "=+-@\t\r\n\uff1d\uff0b\uff0d\uff20";
 
@@ -25,6 +22,8 @@ final class TextOutput {
     private final OutputStream out;
     private final boolean isCsv;
     private final boolean escapesFormulas;
+    private final List<ExportColumn> columns;
+    private final boolean hasExpiry;
     private final byte[] buffer = new byte[BUFFER_BYTES];
     private final StringBuilder entries = new StringBuilder();
     private int buffered;
@@ -32,34 +31,51 @@ final class TextOutput {
     private long base64Cells;
     private long escapedCells;
 
-    TextOutput(OutputStream out, boolean isCsv, boolean escapesFormulas) throws IOException {
+    TextOutput(OutputStream out, boolean isCsv, boolean escapesFormulas, List<ExportColumn> columns, boolean hasExpiry)
+            throws IOException {
         this.out = out;
         this.isCsv = isCsv;
         this.escapesFormulas = isCsv && escapesFormulas;
+        this.columns = columns;
+        this.hasExpiry = hasExpiry;
         if (isCsv) {
-            put(String.join(",", CELL_COLUMNS) + "," + Columns.EXPORTED_EXPIRE_AT + "," + CellEncoding.COLUMN + "\n");
+            for (ExportColumn column : columns) {
+                byte[] name = column.name().getBytes(StandardCharsets.UTF_8);
+                putCsv(name, needsQuotes(name), false);
+                put(',');
+            }
+            put((hasExpiry ? Columns.EXPORTED_EXPIRE_AT + "," : "") + CellEncoding.COLUMN + "\n");
         }
     }
 
-    /** Writes a row, and returns the length of its record without the line feed. */
-    long write(ExportedRow row) throws IOException {
+    /** Whether a build reads the name back from a CSV header, which cannot declare an encoding. */
+    static boolean isCsvName(String name, boolean escapesFormulas) {
+        return name.equals(name.strip()) && !(escapesFormulas && isFormula(name.getBytes(StandardCharsets.UTF_8)));
+    }
+
+    /** Writes a record, and returns its length without the line feed. */
+    long write(ExportedRecord record) throws IOException {
         long start = flushed + buffered;
         entries.setLength(0);
-        List<byte[]> cells = List.of(row.hashKey(), row.sortKey(), row.value());
-        for (int i = 0; i < cells.size(); i++) {
+        for (int i = 0; i < columns.size(); i++) {
+            byte[] cell = record.cells().get(i);
             if (isCsv) {
-                putCsvCell(CELL_COLUMNS.get(i), cells.get(i));
+                if (cell != null) {
+                    putCsvCell(columns.get(i), cell);
+                }
                 put(',');
-            } else {
+            } else if (cell != null) {
                 put(i == 0 ? '{' : ',');
-                putJsonField(CELL_COLUMNS.get(i), cells.get(i));
+                putJsonField(columns.get(i).name(), cell);
             }
         }
-        String expiry = row.expiryText();
+        String expiry = record.expiryText();
         if (isCsv) {
-            put(expiry + "," + entries);
+            put((hasExpiry ? expiry + "," : "") + entries);
         } else {
-            put(",\"" + Columns.EXPORTED_EXPIRE_AT + "\":" + (expiry.isEmpty() ? "null" : '"' + expiry + '"'));
+            if (hasExpiry) {
+                put(",\"" + Columns.EXPORTED_EXPIRE_AT + "\":" + (expiry.isEmpty() ? "null" : '"' + expiry + '"'));
+            }
             put(entries.isEmpty() ? "}" : ",\"" + CellEncoding.COLUMN + "\":\"" + entries + "\"}");
         }
         long length = flushed + buffered - start;
@@ -86,18 +102,27 @@ final class TextOutput {
         return escapedCells;
     }
 
-    private void putCsvCell(String column, byte[] original) throws IOException {
+    private void putCsvCell(ExportColumn column, byte[] original) throws IOException {
         // A row of blank cells would be skipped as a blank line.
-        boolean isBlankKey = !column.equals(Columns.DEFAULTS.value()) && original.length > 0 && isBlank(original);
-        byte[] cell = Utf8.isPlainText(original) && !isBlankKey ? original : base64(column, original);
+        boolean isBlankKey = column.role() == ExportColumn.Role.KEY && original.length > 0 && isBlank(original);
+        byte[] cell = Utf8.isPlainText(original) && !isBlankKey ? original : base64(column.name(), original);
         boolean isEscaped = escapesFormulas && isFormula(cell);
-        boolean isQuoted = isEscaped || needsQuotes(cell);
+        if (isEscaped) {
+            declare(CellEncoding.APOSTROPHE, column.name());
+            escapedCells++;
+        }
+        // Without quotes, an empty field is a null.
+        putCsv(
+                cell,
+                isEscaped || needsQuotes(cell) || (cell.length == 0 && column.role() == ExportColumn.Role.FIELD),
+                isEscaped);
+    }
+
+    private void putCsv(byte[] cell, boolean isQuoted, boolean isEscaped) throws IOException {
         if (isQuoted) {
             put('"');
         }
         if (isEscaped) {
-            declare(CellEncoding.APOSTROPHE, column);
-            escapedCells++;
             put('\'');
         }
         for (byte next : cell) {
@@ -112,8 +137,14 @@ final class TextOutput {
     }
 
     private void putJsonField(String column, byte[] original) throws IOException {
-        put('"' + column + "\":\"");
-        for (byte next : Utf8.isPlainText(original) ? original : base64(column, original)) {
+        putJsonString(column.getBytes(StandardCharsets.UTF_8));
+        put(':');
+        putJsonString(Utf8.isPlainText(original) ? original : base64(column, original));
+    }
+
+    private void putJsonString(byte[] text) throws IOException {
+        put('"');
+        for (byte next : text) {
             int escape = "\"\\\t\n\r".indexOf(next);
             if (escape >= 0) {
                 put('\\');

@@ -10,6 +10,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import dev.sluice.bulkload.input.remote.StoreFileSystem;
 import dev.sluice.bulkload.store.FileFaults;
+import dev.sluice.bulkload.store.IncompleteInputException;
 import dev.sluice.bulkload.store.InputChangedException;
 import dev.sluice.common.text.ControlCharacters;
 import java.io.EOFException;
@@ -80,9 +81,6 @@ final class CommittedFiles {
 
     /** Checks a file that was named on its own, usually by a shell's wildcard. */
     void requireCommitted(Path file) throws IOException {
-        if (name(file).endsWith("._COPYING_")) {
-            throw unfinished(file);
-        }
         Path absolute = file.toAbsolutePath();
         Path parent = absolute.getParent();
         if (!JOB_FILE.matcher(name(file)).matches()
@@ -129,7 +127,7 @@ final class CommittedFiles {
     }
 
     private static IOException incomplete(Path directory, String name, String markers) {
-        return new IOException(directory + ": lacks the committed file " + ControlCharacters.escape(name)
+        return new IncompleteInputException(directory + ": lacks the committed file " + ControlCharacters.escape(name)
                 + ", so the export is incomplete: copy it again; if the file was removed or renamed on purpose, load a copy without "
                 + markers);
     }
@@ -145,8 +143,15 @@ final class CommittedFiles {
                         + ", because they are not committed, or a name begins with _ or a dot: to read a hidden file or directory, pass it as an input of its own");
     }
 
-    /** Throws if the entry is the hidden working directory of a job. */
-    static void requireNoJobDirectory(Path entry) throws IOException {
+    /** Checks one of several arguments, which a shell's wildcard may have matched, for the names that only Hadoop and its jobs give. */
+    static void requireNoWorkOfJob(Path argument) throws IOException {
+        if (name(argument).endsWith("._COPYING_")) {
+            throw unfinished(argument);
+        }
+        requireNoJobDirectory(argument);
+    }
+
+    private static void requireNoJobDirectory(Path entry) throws IOException {
         if (isHidden(entry)) {
             requireFinished(entry);
         }

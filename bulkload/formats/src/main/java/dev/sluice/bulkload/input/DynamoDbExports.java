@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import dev.sluice.bulkload.input.column.ColumnName;
 import dev.sluice.bulkload.input.text.InputCompression;
 import dev.sluice.bulkload.store.FileFaults;
+import dev.sluice.bulkload.store.IncompleteInputException;
 import dev.sluice.bulkload.store.InputChangedException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -66,8 +67,9 @@ final class DynamoDbExports {
             if (name.contains("\0")
                     || !(FileFaults.exists(data.resolve(name))
                             || FileFaults.exists(data.resolve(InputCompression.withoutExtension(name))))) {
-                throw new IOException(directory + ": is an incomplete DynamoDB export: " + FILES + " lists data/"
-                        + ColumnName.formatForMessage(name) + ", which is missing; download the export again");
+                throw new IncompleteInputException(
+                        directory + ": is an incomplete DynamoDB export: " + FILES + " lists data/"
+                                + ColumnName.formatForMessage(name) + ", which is missing; download the export again");
             }
         }
     }

@@ -5,6 +5,7 @@ import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.bulkload.input.delimited.DelimitedRows;
 import dev.sluice.bulkload.input.json.JsonRows;
 import dev.sluice.bulkload.input.text.InputCompression;
+import dev.sluice.bulkload.store.IncompleteInputException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -60,7 +61,7 @@ final class EmptyParts {
     }
 
     private static IOException lost(Path file, String expectation) {
-        return new IOException(
+        return new IncompleteInputException(
                 (file.equals(RowReaders.STANDARD_INPUT) ? "standard input" : file) + ": is empty, " + expectation
                         + ". Its records may be lost: export or copy it again. If it is meant to have no records, delete it");
     }

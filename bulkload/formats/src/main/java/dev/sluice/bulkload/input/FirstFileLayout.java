@@ -6,7 +6,7 @@ import dev.sluice.bulkload.build.BadRowException;
 import dev.sluice.bulkload.build.ReadOptions;
 import dev.sluice.bulkload.build.RowFormat;
 import dev.sluice.bulkload.input.column.ColumnName;
-import dev.sluice.bulkload.input.column.DirectoryColumns;
+import dev.sluice.bulkload.input.column.ReadContext;
 import dev.sluice.bulkload.input.delimited.TableLayout;
 import dev.sluice.bulkload.input.delimited.TableSample;
 import dev.sluice.bulkload.input.text.InputBytes;
@@ -35,25 +35,26 @@ record FirstFileLayout(
     private static final Logger LOG = LoggerFactory.getLogger(FirstFileLayout.class);
 
     /** Returns null for a file without rows. Throws if the file cannot be parsed on its own. */
-    static @Nullable FirstFileLayout of(
-            Path file, Optional<RowFormat> format, ReadOptions options, DirectoryColumns directories)
-            throws IOException {
+    static @Nullable FirstFileLayout of(Path file, Optional<RowFormat> format, ReadContext context) throws IOException {
+        ReadOptions options = context.options();
         try (InputBytes text = InputBytes.open(file, options.encoding())) {
             RowFormat found = format.isPresent() ? format.get() : RowReaders.formatOfContent(text);
             if (found == RowFormat.JSON_LINES) {
                 return new FirstFileLayout(null, 0, List.of(), 0, false);
             }
-            TableLayout layout = TableLayout.find(text, found, options, directories);
+            TableLayout layout = TableLayout.find(text, found, context);
             if (layout == null) {
                 return null;
             }
             int hashKey = layout.columnIndexes().hashKey();
+            if (!layout.hasHeader()) {
+                return new FirstFileLayout(layout.records(), layout.columnCount(), List.of(), 0, false);
+            }
             if (hashKey >= layout.columnCount()) {
                 // The hash key comes from a directory, so the first column's name identifies a header.
                 return new FirstFileLayout(layout.records(), layout.columnCount(), layout.names(), 0, false);
             }
-            boolean isByNumber = !layout.names().isEmpty()
-                    && !ColumnName.isSimilar(
+            boolean isByNumber = !ColumnName.isSimilar(
                             layout.names().get(hashKey), options.columns().hashKey())
                     && !ColumnName.isSimilar(
                             layout.names().get(hashKey),

@@ -15,6 +15,8 @@ import dev.sluice.bulkload.input.column.ExpiryParser;
 import dev.sluice.bulkload.input.column.InputFindings;
 import dev.sluice.bulkload.input.column.InputSample;
 import dev.sluice.bulkload.input.column.ReadContext;
+import dev.sluice.bulkload.input.column.TextOptions;
+import dev.sluice.bulkload.input.delimited.DelimitedRows;
 import dev.sluice.bulkload.input.json.JsonRows;
 import dev.sluice.bulkload.input.lake.LakeFile;
 import dev.sluice.bulkload.input.lake.LakeSnapshot;
@@ -23,6 +25,7 @@ import dev.sluice.bulkload.input.remote.StoreFileSystem;
 import dev.sluice.bulkload.input.text.InputBytes;
 import dev.sluice.bulkload.input.text.InputCompression;
 import dev.sluice.bulkload.store.FileFaults;
+import dev.sluice.bulkload.store.IncompleteInputException;
 import dev.sluice.bulkload.store.InputChangedException;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.common.file.ArrayReadStream;
@@ -76,6 +79,7 @@ final class InputFiles implements BlockSource {
     private final List<Path> given;
     private final Optional<RowFormat> format;
     private final ReadOptions options;
+    private final TextOptions textOptions;
     private final boolean mayBeEmpty;
     private final Optional<Path> output;
     private final List<Input> inputs = new ArrayList<>();
@@ -125,6 +129,7 @@ final class InputFiles implements BlockSource {
             List<Path> files,
             Optional<RowFormat> format,
             ReadOptions options,
+            TextOptions textOptions,
             boolean mayBeEmpty,
             Optional<Path> output,
             InputVersion version)
@@ -132,6 +137,7 @@ final class InputFiles implements BlockSource {
         this.given = List.copyOf(files);
         this.format = format;
         this.table = null;
+        this.textOptions = textOptions;
         this.options = options;
         this.findings = new InputFindings(options.columns());
         this.keys = findings.keys();
@@ -142,8 +148,10 @@ final class InputFiles implements BlockSource {
         willInspect(files);
         List<Path> pieces = new ArrayList<>();
         for (Path file : files) {
+            if (files.size() > 1) {
+                CommittedFiles.requireNoWorkOfJob(file);
+            }
             if (FileFaults.isDirectory(file)) {
-                CommittedFiles.requireNoJobDirectory(file);
                 addAll(pieces);
                 inputs.addAll(inDirectory(file));
                 committed.requireStreamedFiles();
@@ -192,6 +200,7 @@ final class InputFiles implements BlockSource {
         this.given = List.of();
         this.format = Optional.of(RowFormat.PARQUET);
         this.table = new SnapshotFiles(snapshot);
+        this.textOptions = TextOptions.NONE;
         this.options = options;
         this.findings = new InputFindings(options.columns());
         this.keys = findings.keys();
@@ -244,11 +253,15 @@ final class InputFiles implements BlockSource {
                 }
                 source = openedAhead.isEmpty() ? startText() : openedAhead.removeFirst();
                 current = source;
+                findings.onNextFile();
                 Input input = inputs.get(next++);
                 emptyParts.check(input.pieces().get(0), input.pieces().contains(input.given()), source, recordsPath);
                 if (!recordsPath.isEmpty() && !(source instanceof JsonRows) && !EmptyParts.isEmpty(source)) {
                     throw new IOException(
                             inputName() + ": --records applies only to JSON; if this is JSON, add --format=jsonl");
+                }
+                if (textOptions.needsDelimitedText() && !(source instanceof DelimitedRows)) {
+                    throw new IOException(inputName() + ": " + TextOptions.ONLY_FOR_TEXT);
                 }
             }
             Row row = nextOf(source);
@@ -386,7 +399,8 @@ final class InputFiles implements BlockSource {
                 sample = ParquetRows.sample(file, table == null ? null : table.view(index, temporaryDirectory));
             } else if (index == 0) {
                 // A stream can be opened only once.
-                current = start(next++);
+                current = start(next);
+                next++;
                 sample = ((InputSample.Source) current).sample();
             } else if (FileFaults.isRegularFile(file)) {
                 try (RowSource text = start(index)) {
@@ -400,6 +414,10 @@ final class InputFiles implements BlockSource {
             }
         }
         return Optional.empty();
+    }
+
+    InputFindings findings() {
+        return findings;
     }
 
     int inputCount() {
@@ -425,6 +443,7 @@ final class InputFiles implements BlockSource {
                         options.skipsBlanks(),
                         options.hasBytea(),
                         options.hasByteaAsText()),
+                textOptions,
                 recordsPath.isEmpty() ? guessedPath : recordsPath,
                 table == null ? DirectoryColumns.of(input.given(), file) : DirectoryColumns.NONE,
                 new ExpiryParser(),
@@ -539,11 +558,12 @@ final class InputFiles implements BlockSource {
         }
         if (rowsOfArgument == 0 && !mayBeEmpty) {
             findings.requireExpectedFields(expiry);
-            throw new IOException((ended.given().equals(RowReaders.STANDARD_INPUT) ? ended.name() : ended.given())
-                    + ": has no readable records"
-                    + (firstBadRowOfArgument == null
-                            ? "; use --allow-empty to accept empty input"
-                            : ", only bad records, starting with " + firstBadRowOfArgument));
+            throw new IncompleteInputException(
+                    (ended.given().equals(RowReaders.STANDARD_INPUT) ? ended.name() : ended.given())
+                            + ": has no readable records"
+                            + (firstBadRowOfArgument == null
+                                    ? "; use --allow-empty to accept empty input"
+                                    : ", only bad records, starting with " + firstBadRowOfArgument));
         }
         rowsOfArgument = 0;
         firstBadRowOfArgument = null;
@@ -563,15 +583,17 @@ final class InputFiles implements BlockSource {
         String problem = file + ": has " + CountFormat.of(size, "byte") + ", not even the header of a compressed file";
         boolean isEmptyZstd = size == 0 && name.group("zstd") != null;
         if (!(isEmptyZstd && mayBeEmpty)) {
-            throw new IOException(problem
+            throw new IncompleteInputException(problem
                     + ", so its records may be lost: export or copy it again. If it is meant to have no records, delete it"
                     + (isEmptyZstd ? " or use --allow-empty" : ""));
         }
         findings.warn("empty", problem + ": its writer may have failed");
     }
 
+    /** A look at a stream would consume it. Lines to skip show that each file has its own start. */
     private boolean mayBeSplitPart(Path file) throws IOException {
-        return !file.equals(RowReaders.STANDARD_INPUT)
+        return !InputVersion.isStream(file)
+                && textOptions.skippedLines() == 0
                 && !RowReaders.hasFormatInName(file)
                 && !format.equals(Optional.of(RowFormat.PARQUET))
                 && !isParquet(file);
@@ -579,7 +601,8 @@ final class InputFiles implements BlockSource {
 
     /** Adds individually named files, and clears the list. */
     private void addAll(List<Path> named) throws IOException {
-        for (List<Path> pieces : new SplitFileDetector(format, options, true).group(named, DirectoryColumns.NONE)) {
+        for (List<Path> pieces :
+                new SplitFileDetector(format, options, textOptions, true).group(named, DirectoryColumns.NONE)) {
             inputs.add(new Input(pieces.get(0), pieces));
         }
         named.clear();
@@ -614,7 +637,7 @@ final class InputFiles implements BlockSource {
             }
         }
         willInspect(pieces.values().stream().flatMap(List::stream).toList());
-        SplitFileDetector detector = new SplitFileDetector(format, options, false);
+        SplitFileDetector detector = new SplitFileDetector(format, options, textOptions, false);
         for (Map.Entry<DirectoryColumns, List<Path>> files : pieces.entrySet()) {
             for (List<Path> whole : detector.group(files.getValue(), files.getKey())) {
                 found.add(new Input(directory, whole));
@@ -622,7 +645,8 @@ final class InputFiles implements BlockSource {
         }
         if (found.isEmpty() && !mayBeEmpty) {
             exports.requireComplete(files(), findings);
-            throw new IOException(input + ": has no files to read; use --allow-empty to accept empty input");
+            throw new IncompleteInputException(
+                    input + ": has no files to read; use --allow-empty to accept empty input");
         }
         return found;
     }
@@ -697,7 +721,7 @@ final class InputFiles implements BlockSource {
             boolean isLast = index == inputs.size() - 1;
             try {
                 if (input.pieces().size() > 1
-                        || file.equals(RowReaders.STANDARD_INPUT)
+                        || InputVersion.isStream(file)
                         || isParquet(input)
                         || !files.tryAdd(file, () -> open(input, isLast))) {
                     return;
@@ -721,7 +745,8 @@ final class InputFiles implements BlockSource {
                 : ParquetRows.open(
                         inputs.get(index).pieces().get(0),
                         table.view(index, temporaryDirectory),
-                        new ReadContext(options, recordsPath, DirectoryColumns.NONE, expiry, findings, isLast));
+                        new ReadContext(
+                                options, textOptions, recordsPath, DirectoryColumns.NONE, expiry, findings, isLast));
         temporaryDirectory.ifPresent(source::useTemporaryDirectory);
         if (blockReading != null && source instanceof BlockSource blocks) {
             blocks.prepare(blockReading);
@@ -733,7 +758,7 @@ final class InputFiles implements BlockSource {
         Path first = input.pieces().get(0);
         version.onOpen(first);
         ReadContext context = new ReadContext(
-                options, recordsPath, DirectoryColumns.of(input.given(), first), expiry, findings, isLast);
+                options, textOptions, recordsPath, DirectoryColumns.of(input.given(), first), expiry, findings, isLast);
         return open(input, context);
     }
 
@@ -755,6 +780,7 @@ final class InputFiles implements BlockSource {
         InputBytes text = input.pieces().size() == 1
                 ? InputBytes.open(first, options.encoding())
                 : InputBytes.open(() -> new Pieces(input.pieces().iterator()), input.name(), 0, options.encoding());
+        text.skipFirstLines(textOptions.skippedLines());
         return format.isPresent()
                 ? RowReaders.open(format.get(), text, context)
                 : RowReaders.openAsGuessed(RowReaders.formatOfContent(text), text, context);

@@ -17,7 +17,7 @@ final class InputNames {
             "_?\\.(?:tmp|part|(?:\\w{8}\\.)?partial|filepart|crdownload|g[sz]tmp|inprogress)";
 
     /** A data file that is being downloaded. Only upper case tells the AWS CLI's random suffix from a date or a checksum. */
-    private static final String DOWNLOAD = "[^.].*\\.(?i:csv|tsv|txt|json|jsonl|ndjson|geojson|parquet|gz|zst|bz2|xz)"
+    private static final String DOWNLOAD = "[^._].*\\.(?i:csv|tsv|txt|json|jsonl|ndjson|geojson|parquet|gz|zst|bz2|xz)"
             + "(?:" + DOWNLOAD_SUFFIX + "|\\.(?=.*[A-F])\\p{XDigit}{8})";
 
     /** Spark's, Hive's and S3A's job directories, and files that are being copied or downloaded. */
@@ -31,10 +31,10 @@ final class InputNames {
             "\\.([^._].*)\\.(?![0-9]+$|[a-z]{10}|backup|schema|sha[0-9]{3}|md5sum)(?:\\p{Alnum}{6}|\\p{Alnum}{10}|tmp|part|partial)",
             "\\.azDownload-.{36}-(.+)",
             "(.+)\\._COPYING_",
-            "([^.].*?)" + DOWNLOAD_SUFFIX,
+            "([^._].*?)" + DOWNLOAD_SUFFIX,
             // The AWS CLI, and s5cmd
-            "([^.].*)\\.(?![0-9]+$)\\p{XDigit}{8}",
-            "([^.].*\\.[a-z]+)[0-9]{9,10}"));
+            "([^._].*)\\.(?![0-9]+$)\\p{XDigit}{8}",
+            "([^._].*\\.[a-z]+)[0-9]{9,10}"));
 
     /** Where rsync keeps files with --delay-updates, and by convention with --partial-dir. */
     private static final Set<String> COPY_DIRECTORIES = Set.of(".~tmp~", ".rsync-partial");
@@ -42,8 +42,9 @@ final class InputNames {
     private static final Pattern METADATA = Pattern.compile(
             "_SUCCESS|_(common_|spark_)?metadata|_(started|committed)(_\\w+)?|\\..*\\.crc|\\.DS_Store|\\._.*|\\.git.*");
 
-    private static final Pattern NOTES = Pattern.compile(
-            "[._][A-Z]+|.*[._](logs?|out|err|lock|swp|done|md5(sum)?|sha[0-9]+|snapshots?)|_manifest.*|sluice-.*|\\.~lock\\..*");
+    /** rsync's six random characters spell a word or a number in one case of ten. */
+    private static final Pattern WORD = Pattern.compile(".*\\.(?=\\w{6,10}$)(?!partial$)(\\w[a-z0-9]*|[A-Z0-9]+)");
+
     private static final Pattern ATTEMPT = Pattern.compile("[0-9]+|_attempt.*");
 
     /** A part of a UUID, a decimal or hexadecimal number, or the suffix that {@code split} gives. */
@@ -66,9 +67,14 @@ final class InputNames {
         return METADATA.matcher(name(entry)).matches();
     }
 
-    /** Whether a hidden entry may change although the export has finished. */
-    static boolean isBookkeeping(Path entry) {
-        return isMetadata(entry) || NOTES.matcher(name(entry)).matches();
+    /** Whether the hidden name of a possible copy may as well be that of a marker, such as {@code .part-0.csv.loaded}. */
+    static boolean mayBeMarker(Path file) {
+        return name(file).startsWith(".") && WORD.matcher(name(file)).matches();
+    }
+
+    /** Whether a hidden directory is one in which a known tool keeps unfinished files. */
+    static boolean isWorkDirectory(Path entry) {
+        return COPY_DIRECTORIES.contains(name(entry)) || name(entry).equals("_temporary");
     }
 
     /** Whether a directory has the name that a build gives its own, which {@code --temp} may put inside the input. */

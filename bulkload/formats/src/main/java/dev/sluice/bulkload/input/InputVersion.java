@@ -29,9 +29,6 @@ import org.jspecify.annotations.Nullable;
  */
 @Internal
 public final class InputVersion {
-    /** A hidden directory may be a huge backup, and each listing may take a request. */
-    private static final int HIDDEN_LISTINGS_MAX = 64;
-
     private final List<Path> inputs;
     private final Optional<Path> output;
 
@@ -44,7 +41,6 @@ public final class InputVersion {
     private final Set<String> kinds = new HashSet<>();
 
     private final List<ShellWildcard> wildcards = new ArrayList<>();
-    private int hiddenListings;
     private final boolean lacksData;
     private volatile @Nullable String knownChange;
 
@@ -128,24 +124,39 @@ public final class InputVersion {
                 .filter(ms -> ms > 0);
     }
 
-    /** Describes the directory of a running job, or the temporary file of a copy. */
+    /** Describes the directory of a running job, or the temporary file of a copy. An argument is neither, whatever its name. */
     public Optional<String> findUnfinishedCopy() {
+        Set<Path> arguments = Set.copyOf(inputs);
         return stamps.values().stream()
+                .filter(stamp -> !arguments.contains(stamp.path()))
                 .filter(stamp -> stamp.isDirectory() ? InputNames.isUnfinished(stamp.path()) : isUnfinishedCopy(stamp))
                 .findFirst()
                 .map(stamp -> CommittedFiles.describeUnfinished(stamp.path()));
+    }
+
+    /** Describes an argument that looks like the temporary file of a further part, which a shell's wildcard may have matched. */
+    public Optional<String> findDoubtfulArgument() {
+        return inputs.stream()
+                .filter(input -> inputs.size() > 1
+                        && InputNames.findTargetOfCopy(input)
+                                .map(InputNames::kind)
+                                .filter(kinds::contains)
+                                .isPresent())
+                .findFirst()
+                .map(input -> ControlCharacters.escape(input)
+                        + ": is loaded, but is named like an unfinished copy. If a wildcard has matched it, the input is incomplete:"
+                        + " pass the directory instead, or --expect-records");
     }
 
     /** A temporary file that is not read is harmless once a later copy has written its target. */
     private boolean isUnfinishedCopy(FileStamp stamp) {
         Path file = stamp.path();
         Path target = InputNames.findTargetOfCopy(file).orElse(null);
-        if (target == null || inputs.equals(List.of(file))) {
+        if (target == null || InputNames.mayBeMarker(file)) {
             return false;
         }
         boolean resemblesPart = kinds.contains(InputNames.kind(target));
-        boolean isRead = inputs.contains(file)
-                || (!InputNames.isHidden(file) && stamps.containsKey(String.valueOf(file.getParent())));
+        boolean isRead = !InputNames.isHidden(file) && stamps.containsKey(String.valueOf(file.getParent()));
         if (isRead) {
             return resemblesPart || InputNames.isUnfinished(file);
         }
@@ -251,15 +262,11 @@ public final class InputVersion {
         }
     }
 
-    /** Hidden files are not read, but writers work in them. */
+    /** Hidden files are not read, so only the traces of known writers matter. */
     private void addHidden(Path entry) throws IOException {
-        boolean isSign = InputNames.isSignOfJob(entry);
-        FileStamp stamp = !isSign && InputNames.isBookkeeping(entry)
-                ? null
-                : FileStamp.of(entry).orElse(null);
-        if (stamp != null && (isSign || !stamp.isDirectory())) {
-            stamps.put(entry.toString(), stamp);
-        } else if (stamp != null && hiddenListings++ < HIDDEN_LISTINGS_MAX) {
+        if (InputNames.isSignOfJob(entry) || InputNames.findTargetOfCopy(entry).isPresent()) {
+            FileStamp.of(entry).ifPresent(stamp -> stamps.put(entry.toString(), stamp));
+        } else if (InputNames.isWorkDirectory(entry)) {
             for (Path child : list(entry)) {
                 addHidden(child);
             }

@@ -3,6 +3,9 @@ package dev.sluice.bulkload.input;
 import dev.sluice.bulkload.build.ReadOptions;
 import dev.sluice.bulkload.build.RowFormat;
 import dev.sluice.bulkload.build.RowSource;
+import dev.sluice.bulkload.input.column.TextOptions;
+import dev.sluice.bulkload.input.text.InputBytes;
+import dev.sluice.bulkload.store.FileFaults;
 import dev.sluice.common.Internal;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -29,11 +32,31 @@ public final class OpenedRows {
             List<Path> files,
             Optional<RowFormat> format,
             ReadOptions options,
+            TextOptions text,
             boolean mayBeEmpty,
             Optional<Path> output,
             InputVersion version)
             throws IOException {
-        return new InputFiles(files, format, options, mayBeEmpty, output, version);
+        return new InputFiles(files, format, options, text, mayBeEmpty, output, version);
+    }
+
+    /** Whether a file has ended within a line. */
+    public static boolean hasCutLine(RowSource rows) {
+        return ((InputFiles) rows).findings().hasCutLine();
+    }
+
+    /** Whether the line that was read last lacks its end. */
+    public static boolean isAtCutLine(RowSource rows) {
+        return ((InputFiles) rows).findings().isAtCutLine();
+    }
+
+    /** Throws if a file has the signature of a format that cannot be read. A stream is left alone. */
+    public static void requireTable(Path file) throws IOException {
+        if (!InputVersion.isStream(file) && FileFaults.isReadable(file)) {
+            try (InputBytes bytes = InputBytes.open(file, Optional.empty())) {
+                bytes.requireTable();
+            }
+        }
     }
 
     public static String describeMissing(Path input) {

@@ -417,7 +417,8 @@ final class ParquetRows implements BlockSource {
             return cell;
         }
         List<String> names = columns.names();
-        return CellEncoding.decode(cell, names.get(index), new String(entries, UTF_8), names::contains, line);
+        return CellEncoding.Declared.parse(new String(entries, UTF_8), names, line)
+                .decode(cell, names.get(index));
     }
 
     /** The schema does not list the keys of a map, so a misspelled one shows only at the end. */

@@ -9,6 +9,7 @@ import dev.sluice.bulkload.build.RowFormat;
 import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.bulkload.fileset.TableFacts;
 import dev.sluice.bulkload.input.column.ReadContext;
+import dev.sluice.bulkload.input.column.TextOptions;
 import dev.sluice.bulkload.input.delimited.DelimitedRows;
 import dev.sluice.bulkload.input.json.JsonRows;
 import dev.sluice.bulkload.input.remote.StoreFileSystem;
@@ -87,7 +88,8 @@ public final class RowReaders {
             Optional<Path> output)
             throws IOException {
         List<Path> remote = files.stream().filter(StoreFileSystem::isRemote).toList();
-        return new InputFiles(files, format, options, mayBeEmpty, output, new InputVersion(remote, output));
+        return new InputFiles(
+                files, format, options, TextOptions.NONE, mayBeEmpty, output, new InputVersion(remote, output));
     }
 
     /** Returns the format indicated by the file's extension. Throws {@link IllegalArgumentException} for an unknown extension. */

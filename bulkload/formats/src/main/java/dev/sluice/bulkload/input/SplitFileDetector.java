@@ -6,6 +6,8 @@ import dev.sluice.bulkload.build.ReadOptions;
 import dev.sluice.bulkload.build.RowFormat;
 import dev.sluice.bulkload.input.column.ColumnIndexes;
 import dev.sluice.bulkload.input.column.DirectoryColumns;
+import dev.sluice.bulkload.input.column.ReadContext;
+import dev.sluice.bulkload.input.column.TextOptions;
 import dev.sluice.bulkload.input.text.ByteOrderMark;
 import dev.sluice.bulkload.input.text.InputBytes;
 import dev.sluice.bulkload.input.text.InputCompression;
@@ -31,13 +33,16 @@ final class SplitFileDetector {
 
     private final Optional<RowFormat> format;
     private final ReadOptions options;
+    private final TextOptions textOptions;
     private final boolean areFilesArguments;
 
     /**
      * @param format format of all files; if empty, it is detected from their content
      * @param areFilesArguments false if the files were found in a directory
      */
-    SplitFileDetector(Optional<RowFormat> format, ReadOptions options, boolean areFilesArguments) {
+    SplitFileDetector(
+            Optional<RowFormat> format, ReadOptions options, TextOptions textOptions, boolean areFilesArguments) {
+        this.textOptions = textOptions;
         this.format = format;
         this.options = options;
         this.areFilesArguments = areFilesArguments;
@@ -52,7 +57,9 @@ final class SplitFileDetector {
             if (first == null || isStandalone(file, files.get(i - 1), first)) {
                 groups.add(new ArrayList<>());
                 try {
-                    first = files.size() == 1 ? null : FirstFileLayout.of(file, format, options, directories);
+                    first = files.size() == 1
+                            ? null
+                            : FirstFileLayout.of(file, format, ReadContext.of(options, textOptions, directories));
                 } catch (IOException e) {
                     // The file may be split within its header. Otherwise, the row reader will hit the same error and
                     // report it.

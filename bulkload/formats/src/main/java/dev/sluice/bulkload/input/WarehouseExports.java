@@ -3,6 +3,7 @@ package dev.sluice.bulkload.input;
 import dev.sluice.bulkload.input.column.InputFindings;
 import dev.sluice.bulkload.input.remote.StoreFileSystem;
 import dev.sluice.bulkload.store.FileFaults;
+import dev.sluice.bulkload.store.IncompleteInputException;
 import dev.sluice.common.text.ControlCharacters;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -219,7 +220,7 @@ final class WarehouseExports {
     }
 
     private static IOException incomplete(ExportManifest manifest, ExportManifest.Entry entry, String problem) {
-        return new IOException(
+        return new IncompleteInputException(
                 manifest.file() + ": lists " + ControlCharacters.escape(entry.url()) + problem
                         + ", so the export is incomplete: pass its directory too, or copy or export it again; if the files were changed on purpose, remove the manifest");
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.bulkload.build.Columns;
 import dev.sluice.bulkload.build.ReadOptions;
 import dev.sluice.bulkload.build.RowSource;
+import dev.sluice.bulkload.input.column.TextOptions;
 import dev.sluice.bulkload.input.remote.StoreFileSystem;
 import dev.sluice.bulkload.input.testing.ExportWriter;
 import dev.sluice.bulkload.store.Patience;
@@ -56,8 +57,9 @@ final class InputVersionTest {
         "day=2/part-0.csv, '', true",
         ".part-5.csv.Xy12Ab, '', true",
         "part-5.csv.part, '', true",
-        ".tmp8f3k, x, true",
-        ".staging/job/next, x, true",
+        "_status.json, x, false",
+        "_load.txt, x, false",
+        ".progress, x, false",
         "_load.out, x, false",
         "tmp/sluice-load-17/run, x, false",
         "_manifest.json, x, false",
@@ -107,6 +109,8 @@ final class InputVersionTest {
         ".q_9e7d.gz.Xy12Ab, true",
         ".part-5.csv.crc, false",
         ".part-1.csv.backup, false",
+        ".part-1.csv.loaded, false",
+        ".part-5.csv.processing, false",
         ".env.sample, false",
         ".old.csv.202401, false",
         "part-5.csv.20270102, false"
@@ -133,9 +137,11 @@ final class InputVersionTest {
             files.add(Inputs.write(directory, "new/" + name, "x"));
         }
 
-        assertThat(List.of(versionOf(directory.resolve("new")), versionOf(files.toArray(Path[]::new))))
-                .map(version -> version.findUnfinishedCopy().isPresent())
-                .containsOnly(isUnfinished);
+        assertThat(versionOf(directory.resolve("new")).findUnfinishedCopy().isPresent())
+                .isEqualTo(isUnfinished);
+        InputVersion named = versionOf(files.toArray(Path[]::new));
+        assertThat(named.findUnfinishedCopy()).isEmpty();
+        assertThat(named.findDoubtfulArgument().isPresent()).isEqualTo(isUnfinished && !names.contains("b.csv"));
     }
 
     @ParameterizedTest
@@ -253,6 +259,7 @@ final class InputVersionTest {
                 List.of(input),
                 Optional.empty(),
                 new ReadOptions(Columns.DEFAULTS, true),
+                TextOptions.NONE,
                 false,
                 Optional.empty(),
                 version);

@@ -2,6 +2,7 @@ package dev.sluice.bulkload.parquet;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import dev.sluice.bulkload.store.IncompleteInputException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -36,7 +37,7 @@ record Footer(SchemaNode schema, List<RowGroup> rowGroups, long rowCount, Map<St
             throw new IOException("is encrypted, which is not supported; write the file without encryption");
         }
         if (!magic.equals(MAGIC)) {
-            throw new IOException("is not a Parquet file, or is truncated");
+            throw new IncompleteInputException("is not a Parquet file, or is truncated");
         }
         int length = ByteBuffer.wrap(tail).order(ByteOrder.LITTLE_ENDIAN).getInt();
         long end = fileBytes - TAIL_BYTES;

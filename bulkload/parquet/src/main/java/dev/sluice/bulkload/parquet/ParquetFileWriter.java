@@ -3,6 +3,7 @@ package dev.sluice.bulkload.parquet;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import dev.sluice.bulkload.build.Columns;
+import dev.sluice.bulkload.export.ExportColumn;
 import dev.sluice.bulkload.export.ParquetOutput;
 import dev.sluice.bulkload.input.text.ByteSearch;
 import io.airlift.compress.snappy.SnappyCompressor;
@@ -36,48 +37,49 @@ import org.apache.parquet.format.TimeUnit;
 import org.apache.parquet.format.TimestampType;
 import org.apache.parquet.format.Type;
 import org.apache.parquet.format.Util;
+import org.jspecify.annotations.Nullable;
 
 /** Writes the layout that every reader supports: version 1 pages with plain values, Snappy and checksums. */
 final class ParquetFileWriter implements ParquetOutput {
     private static final int PAGE_BYTES = 1024 * 1024;
+    private static final int FIRST_PAGE_BYTES = 1024;
     private static final int PAGE_ROWS = 20_000;
     private static final long ROW_GROUP_BYTES = 32 * 1024 * 1024;
     private static final long MICROS_PER_SECOND = 1_000_000;
 
     private final OutputStream out;
     private final SnappyCompressor snappy = new SnappyCompressor();
-    private final Column hashKeys;
-    private final Column sortKeys;
-    private final Column values;
-    private final Column expiryTimes;
-    private final List<Column> columns;
+    private final List<Column> columns = new ArrayList<>();
     private final List<RowGroup> rowGroups = new ArrayList<>();
     private long position;
     private long rows;
     private long rowsOfGroup;
     private long bytesOfGroup;
 
-    ParquetFileWriter(OutputStream out, TextColumns text) throws IOException {
+    ParquetFileWriter(OutputStream out, List<ExportColumn> declared, boolean hasExpiry) throws IOException {
         this.out = out;
-        this.hashKeys = new Column(bytesColumn(Columns.DEFAULTS.hashKey(), text.hashKey()));
-        this.sortKeys = new Column(bytesColumn(Columns.DEFAULTS.sortKey(), text.sortKey()));
-        this.values = new Column(bytesColumn(Columns.DEFAULTS.value(), text.value()));
-        this.expiryTimes = new Column(new SchemaElement(Columns.EXPORTED_EXPIRE_AT)
-                .setType(Type.INT64)
-                .setRepetition_type(FieldRepetitionType.OPTIONAL)
-                .setConverted_type(ConvertedType.TIMESTAMP_MICROS)
-                .setLogicalType(LogicalType.TIMESTAMP(new TimestampType(true, TimeUnit.MICROS(new MicroSeconds())))));
-        this.columns = List.of(hashKeys, sortKeys, values, expiryTimes);
+        declared.forEach(column -> columns.add(new Column(bytesColumn(column))));
+        if (hasExpiry) {
+            columns.add(new Column(new SchemaElement(Columns.EXPORTED_EXPIRE_AT)
+                    .setType(Type.INT64)
+                    .setRepetition_type(FieldRepetitionType.OPTIONAL)
+                    .setConverted_type(ConvertedType.TIMESTAMP_MICROS)
+                    .setLogicalType(
+                            LogicalType.TIMESTAMP(new TimestampType(true, TimeUnit.MICROS(new MicroSeconds()))))));
+        }
         emit(Footer.MAGIC.getBytes(US_ASCII));
     }
 
     @Override
-    public void write(byte[] hashKey, byte[] sortKey, byte[] value, OptionalLong expireAtUnixSeconds)
-            throws IOException {
-        hashKeys.add(hashKey);
-        sortKeys.add(sortKey);
-        values.add(value);
-        expiryTimes.add(expireAtUnixSeconds);
+    public void write(List<byte @Nullable []> cells, OptionalLong expireAtUnixSeconds) throws IOException {
+        for (int i = 0; i < cells.size(); i++) {
+            columns.get(i).add(cells.get(i));
+        }
+        if (columns.size() > cells.size()) {
+            columns.get(cells.size()).add(expireAtUnixSeconds);
+        }
+        // Nulls take a bit each.
+        bytesOfGroup += cells.size() / Byte.SIZE;
         rows++;
         rowsOfGroup++;
         if (bytesOfGroup >= ROW_GROUP_BYTES) {
@@ -119,10 +121,14 @@ final class ParquetFileWriter implements ParquetOutput {
         position += bytes.length;
     }
 
-    private static SchemaElement bytesColumn(String name, boolean isText) {
-        SchemaElement column =
-                new SchemaElement(name).setType(Type.BYTE_ARRAY).setRepetition_type(FieldRepetitionType.REQUIRED);
-        return isText
+    private static SchemaElement bytesColumn(ExportColumn declared) {
+        SchemaElement column = new SchemaElement(declared.name())
+                .setType(Type.BYTE_ARRAY)
+                .setRepetition_type(
+                        declared.role() == ExportColumn.Role.FIELD
+                                ? FieldRepetitionType.OPTIONAL
+                                : FieldRepetitionType.REQUIRED);
+        return declared.isText()
                 ? column.setConverted_type(ConvertedType.UTF8).setLogicalType(LogicalType.STRING(new StringType()))
                 : column;
     }
@@ -136,7 +142,7 @@ final class ParquetFileWriter implements ParquetOutput {
         private final SchemaElement schema;
         private final List<byte[]> pages = new ArrayList<>();
         private final BitSet present = new BitSet();
-        private ByteBuffer page = littleEndian(1024);
+        private ByteBuffer page = littleEndian(FIRST_PAGE_BYTES);
         private int rowsOfPage;
         private long uncompressedBytes;
 
@@ -144,7 +150,12 @@ final class ParquetFileWriter implements ParquetOutput {
             this.schema = schema;
         }
 
-        void add(byte[] bytes) throws IOException {
+        void add(byte @Nullable [] bytes) throws IOException {
+            if (bytes == null) {
+                endValue();
+                return;
+            }
+            present.set(rowsOfPage);
             if (schema.isSetLogicalType() && !ByteSearch.isUtf8(bytes, 0, bytes.length)) {
                 throw new IOException("row " + (rows + 1) + ": " + schema.getName()
                         + " is not valid UTF-8, so its Parquet column must be binary");
@@ -179,6 +190,8 @@ final class ParquetFileWriter implements ParquetOutput {
                     position - start,
                     start);
             pages.clear();
+            // Each of many columns may have its large values in another row group.
+            page = littleEndian(FIRST_PAGE_BYTES);
             uncompressedBytes = 0;
             return chunk;
         }

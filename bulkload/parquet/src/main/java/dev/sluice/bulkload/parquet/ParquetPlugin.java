@@ -1,10 +1,12 @@
 package dev.sluice.bulkload.parquet;
 
+import dev.sluice.bulkload.export.ExportColumn;
 import dev.sluice.bulkload.export.ParquetOutput;
 import dev.sluice.bulkload.input.ParquetInput;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.function.Supplier;
 
 /** The Java services through which Sluice reads and writes Parquet. */
@@ -17,7 +19,7 @@ public final class ParquetPlugin implements ParquetInput.Provider, ParquetOutput
     }
 
     @Override
-    public ParquetOutput open(OutputStream out, ParquetOutput.TextColumns text) throws IOException {
-        return new ParquetFileWriter(out, text);
+    public ParquetOutput open(OutputStream out, List<ExportColumn> columns, boolean hasExpiry) throws IOException {
+        return new ParquetFileWriter(out, columns, hasExpiry);
     }
 }

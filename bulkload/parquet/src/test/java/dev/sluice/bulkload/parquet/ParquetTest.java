@@ -11,6 +11,7 @@ import dev.sluice.bulkload.build.BadRowException;
 import dev.sluice.bulkload.build.Columns;
 import dev.sluice.bulkload.build.Row;
 import dev.sluice.bulkload.build.RowSource;
+import dev.sluice.bulkload.export.ExportColumn;
 import dev.sluice.bulkload.export.ParquetOutput;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
@@ -400,13 +401,14 @@ class ParquetTest {
         byte[] large = new byte[1 << 20];
         for (int count : List.of(0, 40)) {
             try (OutputStream out = Files.newOutputStream(file)) {
-                ParquetOutput output = ParquetOutput.open(out, new ParquetOutput.TextColumns(false, true, true));
+                ParquetOutput output = ParquetOutput.open(out, ExportColumn.ofRows(false, true, true), true);
                 for (int i = 0; i < count; i++) {
                     output.write(
-                            binary, new byte[i], large, i < 39 ? OptionalLong.empty() : OptionalLong.of(1_900_000_000));
+                            List.of(binary, new byte[i], large),
+                            i < 39 ? OptionalLong.empty() : OptionalLong.of(1_900_000_000));
                 }
                 output.finish();
-                assertThatThrownBy(() -> output.write(binary, binary, binary, OptionalLong.empty()))
+                assertThatThrownBy(() -> output.write(List.of(binary, binary, binary), OptionalLong.empty()))
                         .hasMessageContaining("sort_key is not valid UTF-8");
             }
             assertThat(TestFile.read(file, Columns.DEFAULTS, bytes -> "" + bytes.length))

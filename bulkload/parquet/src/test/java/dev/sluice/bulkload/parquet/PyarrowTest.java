@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.bulkload.build.Columns;
+import dev.sluice.bulkload.export.ExportColumn;
 import dev.sluice.bulkload.export.ParquetOutput;
 import dev.sluice.testing.Effort;
 import java.io.IOException;
@@ -89,13 +90,15 @@ class PyarrowTest {
         Random random = new Random(1);
         List<String> rows = new ArrayList<>();
         try (OutputStream out = Files.newOutputStream(file)) {
-            ParquetOutput output = ParquetOutput.open(out, new ParquetOutput.TextColumns(true, false, false));
+            ParquetOutput output = ParquetOutput.open(out, ExportColumn.ofRows(true, false, false), true);
             for (int i = 0; i < 25_000; i++) {
                 byte[] key = ("ü" + i).getBytes(StandardCharsets.UTF_8);
                 byte[] value = new byte[random.nextInt(100)];
                 random.nextBytes(value);
                 long expiry = random.nextBoolean() ? 0 : 1_900_000_000L + i;
-                output.write(key, new byte[i % 2], value, expiry == 0 ? OptionalLong.empty() : OptionalLong.of(expiry));
+                output.write(
+                        List.of(key, new byte[i % 2], value),
+                        expiry == 0 ? OptionalLong.empty() : OptionalLong.of(expiry));
                 rows.add(HEX.formatHex(key) + "|" + "00".repeat(i % 2) + "|" + HEX.formatHex(value) + "|" + expiry);
             }
             output.finish();

@@ -71,6 +71,7 @@ final class RpcRights {
                         DataRpcs.ESTIMATE_ENTITIES,
                         DataRpcs.TTL,
                         DataRpcs.PREVIEW_LOAD,
+                        DataRpcs.SAMPLE_ROWS,
                         DataRpcs.GET_SCANNER,
                         DataRpcs.SCAN,
                         DataRpcs.CLEAR_SCANNER));

@@ -16,9 +16,13 @@ import dev.sluice.replica.history.HistoryCursor;
 import dev.sluice.replica.history.HistoryStore;
 import dev.sluice.replica.history.WriteHistory;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.Range;
 import org.rocksdb.RocksDBException;
+import org.rocksdb.SizeApproximationFlag;
+import org.rocksdb.Slice;
 
 /** Reads and measures the current generation of an engine. */
 public final class RocksReader implements EngineReader {
@@ -83,6 +87,20 @@ public final class RocksReader implements EngineReader {
                 generations,
                 "the rows cannot be counted",
                 (open, current) -> open.database().db().getLongProperty(current.handle(), "rocksdb.estimate-num-keys"));
+    }
+
+    @Override
+    public long estimatedBytesBefore(byte[] key) {
+        return parts.callOnCurrent(generations, "the rows cannot be measured", (open, current) -> {
+            try (Slice first = new Slice(new byte[0]);
+                    Slice end = new Slice(key)) {
+                return open.database()
+                        .db()
+                        .getApproximateSizes(
+                                current.handle(), List.of(new Range(first, end)), SizeApproximationFlag.INCLUDE_FILES)[
+                        0];
+            }
+        });
     }
 
     @Override

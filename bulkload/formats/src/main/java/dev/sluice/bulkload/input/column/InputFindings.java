@@ -24,6 +24,8 @@ public final class InputFindings {
     private final ColumnBindings bindings;
     private final SurprisingKeys keys = new SurprisingKeys();
     private volatile boolean hasFileWithoutSchema;
+    private boolean hasCutLine;
+    private boolean isAtCutLine;
 
     public InputFindings(Columns columns) {
         this.columns = columns;
@@ -72,6 +74,26 @@ public final class InputFindings {
     /** The result of {@link dev.sluice.bulkload.build.RowSource#fieldNames}. */
     public Optional<Set<String>> fieldNames() {
         return columns.fields().isEmpty() ? Optional.empty() : Optional.of(Set.copyOf(fieldNames));
+    }
+
+    /** Reports that the current file ends within a line, whose record may have lost its end. */
+    public void onCutLine() {
+        hasCutLine = true;
+        isAtCutLine = true;
+    }
+
+    public void onNextFile() {
+        isAtCutLine = false;
+    }
+
+    /** Whether any file has ended within a line. */
+    public boolean hasCutLine() {
+        return hasCutLine;
+    }
+
+    /** Whether the line that was read last lacks its end. */
+    public boolean isAtCutLine() {
+        return isAtCutLine;
     }
 
     public void onFileWithoutSchema() {

@@ -14,6 +14,7 @@ import java.util.List;
  */
 public record ReadContext(
         ReadOptions options,
+        TextOptions text,
         String recordsPath,
         DirectoryColumns directories,
         ExpiryParser expiry,
@@ -21,8 +22,12 @@ public record ReadContext(
         boolean isLast) {
     /** The context of a file that is read on its own. */
     public static ReadContext of(ReadOptions options) {
+        return of(options, TextOptions.NONE, DirectoryColumns.NONE);
+    }
+
+    public static ReadContext of(ReadOptions options, TextOptions text, DirectoryColumns directories) {
         return new ReadContext(
-                options, "", DirectoryColumns.NONE, new ExpiryParser(), new InputFindings(options.columns()), true);
+                options, text, "", directories, new ExpiryParser(), new InputFindings(options.columns()), true);
     }
 
     public Columns columns() {

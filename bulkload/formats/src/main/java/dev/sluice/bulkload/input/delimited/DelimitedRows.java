@@ -23,6 +23,7 @@ import dev.sluice.bulkload.input.text.PostgresCopyDecoder;
 import dev.sluice.bulkload.input.text.RecordReader;
 import dev.sluice.bulkload.input.text.TextSlices;
 import dev.sluice.bulkload.input.text.ZeroBytes;
+import dev.sluice.bulkload.store.IncompleteInputException;
 import dev.sluice.common.view.CountFormat;
 import java.io.IOException;
 import java.util.List;
@@ -89,6 +90,9 @@ public final class DelimitedRows implements BlockSource, InputSample.Source {
         }
         if (!hasBegun) {
             hasBegun = true;
+            if (!known.warning().isEmpty()) {
+                context.findings().warn("first line", known.warning());
+            }
             context.findings().bindings().bindHeader(known.allNames());
             context.findings().onStoredFields(known.columnIndexes().fieldNames(options.columns()));
             if (known.columnIndexes().ttl() == ColumnIndexes.NONE
@@ -194,14 +198,17 @@ public final class DelimitedRows implements BlockSource, InputSample.Source {
     public @Nullable TextSlices readAhead(BlockReading reading, int slicesAhead) throws IOException {
         // A long first row would take more memory than a file gets before its turn.
         byte[] head = in.head(InputBytes.BUFFER_BYTES);
-        if (head.length < InputBytes.BUFFER_BYTES
-                || ByteSearch.indexOfEither((byte) '\n', (byte) '\r', head, 0, head.length) < head.length) {
+        if (head.length < InputBytes.BUFFER_BYTES || hasLineEnd(head)) {
             TableLayout known = begin();
             if (known != null) {
                 slice(known, reading, slicesAhead);
             }
         }
         return in.decompressedSlices();
+    }
+
+    private static boolean hasLineEnd(byte[] text) {
+        return ByteSearch.indexOfEither((byte) '\n', (byte) '\r', text, 0, text.length) < text.length;
     }
 
     /** Whether the input has only white space. */
@@ -232,7 +239,8 @@ public final class DelimitedRows implements BlockSource, InputSample.Source {
 
     @Override
     public InputSample sample() throws IOException {
-        return TableSample.of(in, format, options).guessRecords();
+        in.requireTable();
+        return TableSample.of(in, format, context).guessRecords();
     }
 
     @Override
@@ -252,6 +260,9 @@ public final class DelimitedRows implements BlockSource, InputSample.Source {
 
     @Override
     public void requireUndamaged() throws IOException {
+        if (!isFormatExplicit) {
+            in.requireTable();
+        }
         in.requireUndamaged();
     }
 
@@ -259,10 +270,10 @@ public final class DelimitedRows implements BlockSource, InputSample.Source {
     public Map<String, String> description() {
         Map<String, String> description = in.describe(format.name().toLowerCase(Locale.ROOT));
         if (layout != null) {
-            description.put("delimiter", TableSample.formatForMessage((char)
-                    layout.records().delimiter()));
+            description.put(
+                    "delimiter", TableSample.formatForMessage(layout.records().delimiterText()));
             description.put("quotes", layout.records().hasQuotes() ? "yes" : "no");
-            description.put("header", layout.names().isEmpty() ? "no" : "yes");
+            description.put("header", layout.hasHeader() ? "yes" : "no");
             description.putAll(layout.columnIndexes().describe(layout.allNames()));
         }
         return description;
@@ -298,6 +309,10 @@ public final class DelimitedRows implements BlockSource, InputSample.Source {
         } catch (BadRowException e) {
             requireOneRow(reader, known);
             throw e;
+        } finally {
+            if (reader.isCutOff()) {
+                context.findings().onCutLine();
+            }
         }
         requireOneRow(reader, known);
         return hasNext;
@@ -385,10 +400,12 @@ public final class DelimitedRows implements BlockSource, InputSample.Source {
     private @Nullable TableLayout begin() throws IOException {
         TableLayout found;
         try {
-            found = TableLayout.find(in, format, options, context.directories());
+            found = TableLayout.find(in, format, context);
         } catch (IOException e) {
+            in.requireTable();
+            boolean isCut = !in.isDamaged() && !hasLineEnd(in.head(InputBytes.BUFFER_BYTES));
             in.requireUndamaged();
-            throw e;
+            throw isCut ? new IncompleteInputException(String.valueOf(e.getMessage()), e) : e;
         }
         if (found == null) {
             return null;
@@ -397,7 +414,7 @@ public final class DelimitedRows implements BlockSource, InputSample.Source {
         for (int i = 0; i < found.rowsAbove(); i++) {
             skip(reader);
         }
-        if (!found.names().isEmpty()) {
+        if (found.hasHeader()) {
             firstColumnName = reader.field(0);
             isHeader = reader.sameFieldsTest();
         }

@@ -96,7 +96,10 @@ final class FastLineParser implements SliceParser {
     /** Whether the fast path supports the table's syntax. */
     static boolean canRead(TableLayout layout) {
         RecordSyntax records = layout.records();
-        return !records.skipsBlanks() && !records.isMysql() && records.delimiter() != records.lineEnd();
+        return records.delimiterBytes().length == 1
+                && !records.skipsBlanks()
+                && !records.isMysql()
+                && records.delimiter() != records.lineEnd();
     }
 
     @Override

@@ -15,7 +15,6 @@ import dev.sluice.bulkload.input.text.PostgresCopyDecoder;
 import dev.sluice.bulkload.input.text.RecordReader;
 import java.io.ByteArrayOutputStream;
 import java.util.Arrays;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Decodes the fields of a delimited record according to its format, and rejects fields that could mean two things. */
@@ -36,6 +35,9 @@ final class FieldDecoder {
 
     /** Index of {@link CellEncoding#COLUMN}, or -1. */
     private final int encodingColumn;
+
+    private CellEncoding.Declared declared = CellEncoding.Declared.NONE;
+    private long declaredLine;
 
     /** @param isFormatExplicit false if the format was guessed from the file's name or content */
     FieldDecoder(
@@ -70,14 +72,13 @@ final class FieldDecoder {
                     .bytes();
         }
         byte[] field = reader.field(index);
-        if (encodingColumn >= 0 && reader.field(encodingColumn).length > 0) {
-            List<String> names = layout.names();
-            return CellEncoding.decode(
-                    field,
-                    names.get(index),
-                    new String(reader.field(encodingColumn), UTF_8),
-                    names::contains,
-                    reader.line());
+        if (encodingColumn >= 0 && declaredLine != reader.line()) {
+            declared = CellEncoding.Declared.parse(
+                    new String(reader.field(encodingColumn), UTF_8), layout.names(), reader.line());
+            declaredLine = reader.line();
+        }
+        if (!declared.entries().isEmpty()) {
+            return declared.decode(field, layout.names().get(index));
         }
         if (hasBlankBeforeQuote(index)) {
             throw new BadRowException(reader.line(), "column " + (index + 1) + BLANK_BEFORE_QUOTE);
@@ -141,8 +142,8 @@ final class FieldDecoder {
     }
 
     private String delimiterOption() {
-        char delimiter = (char) layout.records().delimiter();
-        return delimiter == '\t' ? "" : " --delimiter='" + TableSample.formatForMessage(delimiter) + "'";
+        String delimiter = layout.records().delimiterText();
+        return delimiter.equals("\t") ? "" : " --delimiter='" + TableSample.formatForMessage(delimiter) + "'";
     }
 
     private byte @Nullable [] postgres(byte[] field) throws BadRowException {
@@ -177,7 +178,7 @@ final class FieldDecoder {
     byte[] directoryFields() throws BadRowException {
         ByteArrayOutputStream row = new ByteArrayOutputStream();
         for (DirectoryColumns.Column column : layout.directories().columns()) {
-            row.write(layout.records().delimiter());
+            row.writeBytes(layout.records().delimiterBytes());
             row.writeBytes(encode(column).getBytes(UTF_8));
         }
         return row.toByteArray();
@@ -185,7 +186,7 @@ final class FieldDecoder {
 
     private String encode(DirectoryColumns.Column column) throws BadRowException {
         String value = column.value();
-        String delimiter = String.valueOf((char) layout.records().delimiter());
+        String delimiter = layout.records().delimiterText();
         if (format == RowFormat.POSTGRES || format == RowFormat.MYSQL) {
             return value == null
                     ? "\\N"
@@ -230,7 +231,7 @@ final class FieldDecoder {
         }
         String advice = "has backslashes that look like a database's escapes: use " + mysqlOptions()
                 + " or --format=postgres" + delimiterOption() + " to decode them, or " + literalOption();
-        if (layout.names().isEmpty()) {
+        if (!layout.hasHeader()) {
             throw new BadRowException(reader.line(), advice);
         }
         findings.warn("escapes", inputName + ": line " + reader.line() + " was stored as written, but " + advice);

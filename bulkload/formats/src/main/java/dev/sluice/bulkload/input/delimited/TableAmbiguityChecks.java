@@ -5,12 +5,14 @@ import dev.sluice.bulkload.build.ReadOptions;
 import dev.sluice.bulkload.input.column.ColumnIndexes;
 import dev.sluice.bulkload.input.column.ColumnName;
 import dev.sluice.bulkload.input.column.DirectoryColumns;
+import dev.sluice.bulkload.input.column.TextOptions;
 import dev.sluice.bulkload.input.text.RecordSyntax;
 import dev.sluice.bulkload.input.text.ZeroBytes;
 import dev.sluice.common.view.CountFormat;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -28,8 +30,10 @@ final class TableAmbiguityChecks {
     private final String name;
     private final TableSample head;
     private final ReadOptions options;
+    private final TextOptions text;
 
-    TableAmbiguityChecks(String name, TableSample head, ReadOptions options) {
+    TableAmbiguityChecks(String name, TableSample head, ReadOptions options, TextOptions text) {
+        this.text = text;
         this.name = name;
         this.head = head;
         this.options = options;
@@ -40,6 +44,45 @@ final class TableAmbiguityChecks {
         requireNoBlanks(found);
         requireNoCommasInFields(found);
         requireColumns(found, candidates);
+    }
+
+    /** Throws if a record or a comment has probably been taken for the header. Returns a warning if that is less likely, or an empty string. */
+    String checkFirstLine(TableLayout found) throws IOException {
+        List<SampleRow> rows = head.rows(found.records()).stream()
+                .skip(found.rowsAbove() - (found.hasHeader() ? 1 : 0))
+                .filter(SampleRow::hasValues)
+                .toList();
+        SampleRow first = rows.get(0);
+        if (text.header() != TextOptions.Header.ASSUMED && found.hasHeader()) {
+            return head.isComment(first) && first.line() < head.lastCommentLine()
+                    ? name + ": " + head.describeComments()
+                    : "";
+        }
+        if (found.hasHeader() && (isNamed(first) || !text.names().isEmpty())) {
+            return "";
+        }
+        if (head.isComment(first) && found.hasHeader() && head.lastCommentLine() > text.skippedLines() + 1L) {
+            throw new IOException(name + ": " + head.describeComments());
+        }
+        if (head.isComment(first) && !(found.hasHeader() && text.skippedLines() > 0)) {
+            return name + ": " + head.describeComments();
+        }
+        String line = name + ": line " + first.line();
+        FirstLines lines = new FirstLines(first, rows.subList(1, rows.size()));
+        if (!found.hasHeader()) {
+            return text.header() == TextOptions.Header.ASSUMED
+                            && !text.names().isEmpty()
+                            && lines.hasWordAboveNumbers(found.columnIndexes())
+                    ? line + " was stored, but looks like a header: if it is one, add --header"
+                    : "";
+        }
+        Optional<String> doubt = lines.findKeyLikeRecord(found.columnIndexes().hashKeys());
+        if (doubt.isPresent()) {
+            throw new IOException(line + " " + doubt.get());
+        }
+        return lines.findValueLikeRecord()
+                .map(weak -> line + " was not stored, but " + weak)
+                .orElse("");
     }
 
     /** Whether the key's name identifies this row as the header. */
@@ -135,7 +178,8 @@ final class TableAmbiguityChecks {
                     && row.isFilled(columnIndexes.hashKey())
                     && row.isFilled(columnIndexes.value())) {
                 throw new ColumnIndexes.UnclearHeaderException("is the header, but line " + row.line()
-                        + " above it looks like data. Put the header first, or remove the lines above it");
+                        + " above it looks like data. Put the header first, or skip the lines above it with --skip-lines="
+                        + (header.line() - 1));
             }
         }
     }

@@ -6,6 +6,8 @@ import dev.sluice.bulkload.build.RowFormat;
 import dev.sluice.bulkload.input.column.ColumnIndexes;
 import dev.sluice.bulkload.input.column.ColumnName;
 import dev.sluice.bulkload.input.column.DirectoryColumns;
+import dev.sluice.bulkload.input.column.ReadContext;
+import dev.sluice.bulkload.input.column.TextOptions;
 import dev.sluice.bulkload.input.text.InputBytes;
 import dev.sluice.bulkload.input.text.RecordSyntax;
 import java.io.IOException;
@@ -24,9 +26,10 @@ import org.slf4j.LoggerFactory;
  *
  * @param rowsAbove rows before the first data row, including the header
  * @param columnCount number of columns in the header or the first data row
- * @param names the column names; empty without a header
+ * @param names the column names; empty if neither a header nor an option gives them
  * @param unitsLine line number of a units or ruler row directly below the header; 0 if there is none
  * @param directories the columns that follow the table's own
+ * @param warning empty unless the first line may not be what it is taken for
  */
 public record TableLayout(
         RecordSyntax records,
@@ -34,18 +37,30 @@ public record TableLayout(
         int columnCount,
         ColumnIndexes columnIndexes,
         List<String> names,
+        boolean hasHeader,
         long unitsLine,
-        DirectoryColumns directories) {
+        DirectoryColumns directories,
+        String warning) {
     private static final Logger LOG = LoggerFactory.getLogger(TableLayout.class);
 
     /** Returns null for an input without any row. */
-    public static @Nullable TableLayout find(
-            InputBytes in, RowFormat format, ReadOptions options, DirectoryColumns directories) throws IOException {
-        TableSample head = TableSample.of(in, format, options);
-        return new Search(in.name(), head, format, options, directories).find();
+    public static @Nullable TableLayout find(InputBytes in, RowFormat format, ReadContext context) throws IOException {
+        TableSample head = TableSample.of(in, format, context);
+        try {
+            return new Search(in.name(), head, format, context).find();
+        } catch (IOException e) {
+            throw head.lastCommentLine() == 0 || String.valueOf(e.getMessage()).contains("--skip-lines")
+                    ? e
+                    : new IOException(e.getMessage() + ". Also, " + head.describeComments(), e);
+        }
     }
 
-    /** The names of all columns, including those of directories. Without a header, the table's own are empty. */
+    private TableLayout withWarning(String text) {
+        return new TableLayout(
+                records, rowsAbove, columnCount, columnIndexes, names, hasHeader, unitsLine, directories, text);
+    }
+
+    /** The names of all columns, including those of directories. Without names, the table's own are empty. */
     List<String> allNames() {
         return directories.appendedTo(names.isEmpty() ? Collections.nCopies(columnCount, "") : names);
     }
@@ -55,6 +70,7 @@ public record TableLayout(
         private final TableSample head;
         private final RowFormat format;
         private final ReadOptions options;
+        private final TextOptions text;
         private final TableAmbiguityChecks ambiguityChecks;
         private int widest;
         private final DirectoryColumns directories;
@@ -68,13 +84,14 @@ public record TableLayout(
         /** True if some delimiter yields a plausible header, so that the errors of other delimiters mean nothing. */
         private boolean hasWellFormedHeader;
 
-        Search(String name, TableSample head, RowFormat format, ReadOptions options, DirectoryColumns directories) {
-            this.directories = directories;
+        Search(String name, TableSample head, RowFormat format, ReadContext context) {
+            this.directories = context.directories();
             this.name = name;
             this.head = head;
             this.format = format;
-            this.options = options;
-            this.ambiguityChecks = new TableAmbiguityChecks(name, head, options);
+            this.options = context.options();
+            this.text = context.text();
+            this.ambiguityChecks = new TableAmbiguityChecks(name, head, options, text);
         }
 
         @Nullable
@@ -95,7 +112,7 @@ public record TableLayout(
                 TableLayout found = find(head.syntax(delimiter));
                 if (found != null) {
                     ambiguityChecks.requireUnambiguous(found, candidates);
-                    return found;
+                    return found.withWarning(ambiguityChecks.checkFirstLine(found));
                 }
             }
             IOException unread = malformed == null || hasWellFormedHeader ? problem : malformed;
@@ -128,10 +145,17 @@ public record TableLayout(
                 }
                 int count = row.fields().size();
                 try {
-                    if (options.hasHeader() && !isCopyWithoutHeader(row)) {
-                        List<String> names = row.names();
+                    boolean isHeader = (options.hasHeader() && !isCopyWithoutHeader(row)) || head.repeatsNames(row);
+                    if (isHeader || !text.names().isEmpty()) {
+                        List<String> names = text.names().isEmpty() ? row.names() : text.names();
+                        if (names.size() != count) {
+                            throw new IOException(head.describeOtherCount(row));
+                        }
                         DirectoryColumns added = directories.without(names);
                         ColumnIndexes columnIndexes = ColumnIndexes.named(options.columns(), added.appendedTo(names));
+                        if (!isHeader) {
+                            return new TableLayout(form, skipped, count, columnIndexes, names, false, 0, added, "");
+                        }
                         if (ambiguityChecks.hasOtherDelimiter(row, (char) form.delimiter())) {
                             return null;
                         }
@@ -139,7 +163,15 @@ public record TableLayout(
                                 rows.subList(skipped, i), row, columnIndexes, (char) form.delimiter());
                         long unitsLine = UnitsRow.line(rows.subList(i + 1, rows.size()), columnIndexes);
                         return new TableLayout(
-                                form, i + 1, count, columnIndexes, new PackedStrings(names), unitsLine, added);
+                                form,
+                                i + 1,
+                                count,
+                                columnIndexes,
+                                new PackedStrings(names),
+                                true,
+                                unitsLine,
+                                added,
+                                "");
                     }
                     return new TableLayout(
                             form,
@@ -147,8 +179,10 @@ public record TableLayout(
                             count,
                             ColumnIndexes.numbered(options.columns(), count, directories),
                             List.of(),
+                            false,
                             0,
-                            directories);
+                            directories,
+                            "");
                 } catch (TableAmbiguityChecks.BadHeaderException e) {
                     throw e;
                 } catch (ColumnIndexes.UnclearHeaderException e) {
@@ -167,9 +201,9 @@ public record TableLayout(
             return null;
         }
 
-        /** Databases write a header only on request. A column's number says nothing about it, because the data may contain that number. */
+        /** A column's number says nothing about a header, because the data may contain that number. */
         private boolean isCopyWithoutHeader(SampleRow row) {
-            if (format != RowFormat.POSTGRES && format != RowFormat.MYSQL) {
+            if (!head.mayLackHeader()) {
                 return false;
             }
             Columns columns = options.columns();
@@ -200,11 +234,13 @@ public record TableLayout(
                         && found.columnCount() >= columns
                         && head.hasSameColumns(found)) {
                     SampleRow first = head.rows(found.records()).get(Math.max(0, found.rowsAbove() - 1));
-                    throw new IOException(name + ": line " + first.line() + ": has " + found.columnCount()
+                    String delimiter = head.asRepeated(other);
+                    throw new IOException(name + ": line " + first.line() + ": has "
+                            + ((found.columnCount() - 1) / delimiter.length() + 1)
                             + " columns with '"
-                            + TableSample.formatForMessage(other)
+                            + TableSample.formatForMessage(delimiter)
                             + "' between them, which is not a standard delimiter: use"
-                            + " --delimiter='" + TableSample.formatForMessage(other) + "'");
+                            + " --delimiter='" + TableSample.formatForMessage(delimiter) + "'");
                 }
             }
         }

@@ -5,11 +5,16 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.sluice.bulkload.build.BadRowException;
 import dev.sluice.bulkload.build.ReadOptions;
 import dev.sluice.bulkload.build.RowFormat;
+import dev.sluice.bulkload.input.column.ColumnName;
 import dev.sluice.bulkload.input.column.InputSample;
+import dev.sluice.bulkload.input.column.ReadContext;
+import dev.sluice.bulkload.input.column.TextOptions;
+import dev.sluice.bulkload.input.text.ByteSearch;
 import dev.sluice.bulkload.input.text.InputBytes;
 import dev.sluice.bulkload.input.text.RecordReader;
 import dev.sluice.bulkload.input.text.RecordSyntax;
 import dev.sluice.bulkload.input.text.ZeroBytes;
+import dev.sluice.common.view.CountFormat;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -20,6 +25,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** A sample from the start of a table, which can be parsed with different candidate delimiters. */
@@ -40,26 +47,29 @@ public final class TableSample {
     private final boolean isTruncated;
     private final RowFormat format;
     private final ReadOptions options;
+    private final TextOptions text;
     private final byte lineEnd;
     private final Optional<Character> declared;
     private @Nullable RecordSyntax parsedSyntax;
     private List<SampleRow> parsedRows = List.of();
 
-    TableSample(InputBytes in, int bytes, RowFormat format, ReadOptions options) throws IOException {
+    TableSample(InputBytes in, int bytes, RowFormat format, ReadContext context) throws IOException {
         this.in = in;
         this.head = in.head(bytes);
         this.isTruncated = head.length == bytes;
         this.format = format;
-        this.options = options;
+        this.options = context.options();
+        this.text = context.text();
         this.lineEnd = lineEnd(head);
         this.declared = declaredDelimiter(head);
     }
 
-    static TableSample of(InputBytes in, RowFormat format, ReadOptions options) throws IOException {
-        TableSample head = new TableSample(in, InputBytes.BUFFER_BYTES, format, options);
+    static TableSample of(InputBytes in, RowFormat format, ReadContext context) throws IOException {
+        in.skipFirstLines(context.text().skippedLines());
+        TableSample head = new TableSample(in, InputBytes.BUFFER_BYTES, format, context);
         if (!head.hasRows()) {
             // Retry with a sample large enough for a first row of the maximum size.
-            head = new TableSample(in, InputBytes.BUFFER_BYTES + RecordReader.RECORD_BYTES_MAX, format, options);
+            head = new TableSample(in, InputBytes.BUFFER_BYTES + RecordReader.RECORD_BYTES_MAX, format, context);
             if (head.isTruncated() && !head.hasRows()) {
                 throw new IOException(in.name() + ": " + head.explainMissingRows());
             }
@@ -79,7 +89,8 @@ public final class TableSample {
                 best = delimiter;
             }
         }
-        boolean hasHeader = options.hasHeader() && format != RowFormat.POSTGRES && format != RowFormat.MYSQL;
+        boolean hasHeader =
+                (options.hasHeader() && !mayLackHeader()) || (!table.isEmpty() && repeatsNames(table.get(0)));
         if (hasHeader && !table.isEmpty()) {
             for (SampleRow row : rows(syntax(best))) {
                 if (row.isBad()
@@ -90,10 +101,15 @@ public final class TableSample {
             }
         }
         List<String> header = table.isEmpty() ? List.of() : table.get(0).names();
+        boolean hasGivenNames =
+                !header.isEmpty() && header.size() == text.names().size();
         List<String> names = new ArrayList<>();
         Set<String> seen = new HashSet<>();
-        for (String name : header) {
-            names.add(hasHeader && !name.isEmpty() && seen.add(name) ? name : String.valueOf(names.size() + 1));
+        for (String name : hasGivenNames ? text.names() : header) {
+            names.add(
+                    (hasHeader || hasGivenNames) && !name.isEmpty() && seen.add(name)
+                            ? name
+                            : String.valueOf(names.size() + 1));
         }
         List<Map<String, byte[]>> records = new ArrayList<>();
         for (SampleRow row : table.stream()
@@ -104,7 +120,84 @@ public final class TableSample {
             row.fields().forEach(field -> values.put(names.get(values.size()), field.getBytes(UTF_8)));
             records.add(values);
         }
-        return new InputSample(names, names, records, "", "");
+        return new InputSample(names, names, records, "", "", table.isEmpty() ? "" : findDoubt(table, hasHeader));
+    }
+
+    private String findDoubt(List<SampleRow> table, boolean hasHeader) {
+        SampleRow first = table.get(0);
+        boolean mayBeHeader = hasHeader && (text.skippedLines() > 0 || text.header() == TextOptions.Header.STATED);
+        if (isComment(first) && (!mayBeHeader || first.line() < lastCommentLine())) {
+            return describeComments();
+        }
+        if (!text.names().isEmpty() && text.names().size() != first.fields().size()) {
+            return "line " + first.line() + " " + describeOtherCount(first);
+        }
+        return hasHeader && text.header() == TextOptions.Header.ASSUMED
+                ? new FirstLines(first, table.subList(1, table.size()))
+                        .findKeyLikeRecord(List.of(0))
+                        .map(doubt -> "line " + first.line() + " " + doubt)
+                        .orElse("")
+                : "";
+    }
+
+    /** Databases write a header only on request. */
+    boolean mayLackHeader() {
+        return (format == RowFormat.POSTGRES || format == RowFormat.MYSQL)
+                && text.header() != TextOptions.Header.STATED;
+    }
+
+    /** Whether the row is a header with the names that {@code --columns} gives. */
+    boolean repeatsNames(SampleRow row) {
+        List<String> names = row.names();
+        return text.header() == TextOptions.Header.ASSUMED
+                && names.size() == text.names().size()
+                && IntStream.range(0, names.size())
+                        .allMatch(i ->
+                                ColumnName.isSimilar(names.get(i), text.names().get(i)));
+    }
+
+    String describeOtherCount(SampleRow row) {
+        return "has " + CountFormat.of(row.fields().size(), "column") + ", but --columns names "
+                + text.names().size() + ": name every column, or pass the --delimiter";
+    }
+
+    /** A lone {@code #} is the name of a column of numbers. */
+    boolean isComment(SampleRow row) {
+        return row.line() <= lastCommentLine() && (!row.field(0).equals("#") || row.line() < lastCommentLine());
+    }
+
+    /** The last of the leading lines that begin with {@code #}; 0 if there are none, or no others. */
+    long lastCommentLine() {
+        long line = in.skippedLines();
+        long last = 0;
+        for (int at = 0; at < head.length; at = ByteSearch.indexOfEither(lineEnd, lineEnd, head, at, head.length) + 1) {
+            line++;
+            if (head[at] == '#') {
+                last = line;
+            } else if (head[at] != '\n' && head[at] != '\r') {
+                return last;
+            }
+        }
+        return 0;
+    }
+
+    String describeComments() {
+        long last = lastCommentLine();
+        long first = in.skippedLines() + 1L;
+        return last == first
+                ? "line " + last + " looks like a comment: if it is one, add --skip-lines=" + last
+                        + "; if it is the header, add --header"
+                : "lines " + first + " to " + last + " look like comments: skip them with --skip-lines=" + last
+                        + ", or with --skip-lines=" + (last - 1) + " if the last of them is the header";
+    }
+
+    /** The delimiter, doubled if the first line has it only in pairs. */
+    String asRepeated(char delimiter) {
+        String line = new String(head, UTF_8).lines().findFirst().orElse("");
+        String twice = String.valueOf(delimiter).repeat(2);
+        return line.contains(twice) && line.replace(twice, "").indexOf(delimiter) < 0
+                ? twice
+                : String.valueOf(delimiter);
     }
 
     /** The rows that have as many columns as the first row that is no title. */
@@ -225,7 +318,9 @@ public final class TableSample {
     private RecordSyntax syntax(char delimiter, boolean hasQuotes, boolean skipsBlanks) {
         boolean isMysql = format == RowFormat.MYSQL;
         return new RecordSyntax(
-                (byte) delimiter,
+                delimiter == TextOptions.LONG_DELIMITER && !text.longDelimiter().isEmpty()
+                        ? text.longDelimiter()
+                        : String.valueOf(delimiter),
                 hasQuotes,
                 skipsBlanks,
                 isMysql ? MysqlText.lineEnd(head, delimiter) : lineEnd,
@@ -243,14 +338,14 @@ public final class TableSample {
 
     private List<SampleRow> parse(RecordSyntax form) throws IOException {
         List<SampleRow> rows = new ArrayList<>();
-        InputBytes text = in.withText(head);
-        try (RecordReader records = new RecordReader(text, form)) {
+        InputBytes bytes = in.withText(head);
+        try (RecordReader records = new RecordReader(bytes, form)) {
             int fieldsKept = 0;
             while (rows.size() < ROWS_MAX && fieldsKept <= RecordReader.COLUMNS_MAX) {
                 List<String> fields = new ArrayList<>();
                 String fault = "";
                 try {
-                    if (!records.next() || (isTruncated && text.peek() < 0)) {
+                    if (!records.next() || (isTruncated && bytes.peek() < 0)) {
                         return rows;
                     }
                     for (int i = 0; i < records.fieldCount(); i++) {
@@ -258,7 +353,7 @@ public final class TableSample {
                         fields.add(field.length == 0 ? "" : new String(field, UTF_8));
                     }
                 } catch (BadRowException e) {
-                    if (isTruncated && (records.isUnclosed() || text.peek() < 0)) {
+                    if (isTruncated && (records.isUnclosed() || bytes.peek() < 0)) {
                         return rows;
                     }
                     fault = e.row().reason();
@@ -315,6 +410,10 @@ public final class TableSample {
     }
 
     /** Formats a delimiter as the command-line option accepts it. */
+    static String formatForMessage(String delimiter) {
+        return delimiter.chars().mapToObj(next -> formatForMessage((char) next)).collect(Collectors.joining());
+    }
+
     static String formatForMessage(char delimiter) {
         return delimiter == '\t'
                 ? "\\t"

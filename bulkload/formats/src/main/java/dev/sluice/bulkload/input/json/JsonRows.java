@@ -75,10 +75,8 @@ public final class JsonRows implements BlockSource, InputSample.Source {
     /** The current row, if it spans lines in an input that otherwise has one row per line. */
     private byte @Nullable [] spanning;
 
-    /** The current row's {@link CellEncoding#COLUMN} and, if that is not empty, its field names. */
-    private String encodings = "";
-
-    private List<String> fieldNames = List.of();
+    /** Those of the current row. */
+    private CellEncoding.Declared encodings = CellEncoding.Declared.NONE;
 
     public JsonRows(InputBytes in, ReadContext context) {
         this.in = in;
@@ -157,7 +155,7 @@ public final class JsonRows implements BlockSource, InputSample.Source {
         } catch (BadRowException e) {
             raw = hasLines ? JsonContinuation.complete(in, raw) : null;
             if (raw == null) {
-                throw e;
+                throw noteIfCut(e);
             }
             spanning = raw;
             for (byte next : raw) {
@@ -283,9 +281,25 @@ public final class JsonRows implements BlockSource, InputSample.Source {
         return field.isEmpty() ? "none" : field + (isRequired ? "" : ", if present");
     }
 
+    private boolean hasLine() throws IOException, BadRowException {
+        try {
+            return lines.next();
+        } catch (BadRowException e) {
+            throw noteIfCut(e);
+        }
+    }
+
+    /** An object that parses is whole, even without a line end. */
+    private BadRowException noteIfCut(BadRowException malformed) {
+        if (hasLines && lines.isCutOff()) {
+            context.findings().onCutLine();
+        }
+        return malformed;
+    }
+
     private byte @Nullable [] nextLine() throws IOException, BadRowException {
         do {
-            if (!lines.next()) {
+            if (!hasLine()) {
                 return null;
             }
         } while (lines.isBlank());
@@ -324,10 +338,14 @@ public final class JsonRows implements BlockSource, InputSample.Source {
         directories.columns().forEach(column -> object.add(column.name(), Node.ofText(column.value())));
         requireNoRepetition(JsonRecord.repeatedName(columns, object.names));
         int declared = object.names.indexOf(CellEncoding.COLUMN);
-        encodings = declared < 0 || object.children.get(declared).kind == JsonToken.VALUE_NULL
+        encodings = CellEncoding.Declared.NONE;
+        String entries = declared < 0 || object.children.get(declared).kind == JsonToken.VALUE_NULL
                 ? ""
                 : text(raw, object.children.get(declared));
-        fieldNames = encodings.isEmpty() ? List.of() : JsonFieldScanner.names(raw, RecordReader.COLUMNS_MAX);
+        if (!entries.isEmpty()) {
+            encodings =
+                    CellEncoding.Declared.parse(entries, JsonFieldScanner.names(raw, RecordReader.COLUMNS_MAX), line());
+        }
         JsonNames<Node> names = new JsonNames<>(context, PATHS, object, this::preferExactName);
         List<KeyPart> hashKey = new ArrayList<>();
         for (String path : JsonRecord.hashKeyPaths(columns, names)) {
@@ -536,8 +554,8 @@ public final class JsonRows implements BlockSource, InputSample.Source {
                     line(), path + " has an unpaired surrogate: \\ud800 to \\udfff must occur in pairs");
         }
         byte[] bytes = text.getBytes(UTF_8);
-        if (!encodings.isEmpty()) {
-            return CellEncoding.decode(bytes, field.name, encodings, fieldNames::contains, line());
+        if (!encodings.entries().isEmpty()) {
+            return encodings.decode(bytes, field.name);
         }
         return context.options().hasBytea() ? PostgresCopyDecoder.bytea(bytes, line()) : bytes;
     }

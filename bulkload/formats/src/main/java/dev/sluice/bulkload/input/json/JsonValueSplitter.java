@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import dev.sluice.bulkload.input.text.InputBytes;
 import dev.sluice.bulkload.input.text.RecordReader;
 import dev.sluice.bulkload.input.text.ZeroBytes;
+import dev.sluice.bulkload.store.IncompleteInputException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -53,7 +54,7 @@ final class JsonValueSplitter implements AutoCloseable {
             int next = in.peek();
             if (next < 0) {
                 if (isInArray) {
-                    throw new IOException(in.name() + ": the array that starts on line " + arrayLine
+                    throw new IncompleteInputException(in.name() + ": the array that starts on line " + arrayLine
                             + " is not terminated: the file is corrupt or truncated");
                 }
                 return null;
@@ -153,9 +154,10 @@ final class JsonValueSplitter implements AutoCloseable {
         for (in.skipByteOrderMarks(); isSpace(in.peek()); in.skipByteOrderMarks()) {
             readNext();
         }
-        require(
-                in.peek() >= 0 || enclosing.isEmpty(),
-                "the JSON object is not terminated: the file is corrupt or truncated");
+        if (in.peek() < 0 && !enclosing.isEmpty()) {
+            throw new IncompleteInputException(in.name() + ": line " + (linesRead + 1)
+                    + ": the JSON object is not terminated: the file is corrupt or truncated");
+        }
         return in.peek();
     }
 
@@ -223,7 +225,7 @@ final class JsonValueSplitter implements AutoCloseable {
     }
 
     private IOException unterminatedValue() {
-        return new IOException(in.name() + ": line " + line
+        return new IncompleteInputException(in.name() + ": line " + line
                 + ": the JSON value that starts here is not terminated: the file is corrupt or truncated");
     }
 

@@ -24,6 +24,8 @@ final class BinarySignatures {
             new Signature(0, "PAR1\u0015", "is Parquet: use --format=parquet, or rename the file to end in .parquet"),
             new Signature(0, "ARROW1\0\0", "is an Arrow or Feather file: convert it to Parquet"),
             new Signature(0, "Obj\u0001", "is an Avro file: convert it to Parquet"),
+            new Signature(0, "SQLite format 3\0", "is an SQLite database: export the table with sqlite3 -csv -header"),
+            new Signature(0, "PGDMP\1", "is an SQL dump of pg_dump: restore it, and export the table as CSV"),
             new Signature(0, "7z\u00bc\u00af'\u001c", ARCHIVE),
             new Signature(0, "Rar!\u001a\u0007", ARCHIVE),
             new Signature(257, "ustar\0", ARCHIVE),

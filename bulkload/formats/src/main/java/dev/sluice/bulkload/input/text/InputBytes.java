@@ -10,6 +10,7 @@ import dev.sluice.bulkload.input.column.InputFindings;
 import dev.sluice.bulkload.input.remote.StoreFileSystem;
 import dev.sluice.bulkload.store.BlockStoreException;
 import dev.sluice.bulkload.store.FileFaults;
+import dev.sluice.bulkload.store.IncompleteInputException;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
@@ -30,6 +31,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -69,6 +71,7 @@ public final class InputBytes implements AutoCloseable {
     private byte[] buffer = new byte[FIRST_BUFFER_BYTES];
     private int position;
     private int limit;
+    private int skippedLines;
 
     /** If set, the text comes from here, and another thread may use its stream. */
     private @Nullable TextSlices slices;
@@ -130,6 +133,7 @@ public final class InputBytes implements AutoCloseable {
      * @param encoding the original encoding
      * @param markBytes length of the byte order mark before the text
      * @param binaryAdvice present if the input has the signature of a binary format
+     * @param textAdvice present if the input starts like text that is no table
      */
     private record Text(
             CountingStream counted,
@@ -137,7 +141,8 @@ public final class InputBytes implements AutoCloseable {
             Charset encoding,
             List<InputCompression> layers,
             int markBytes,
-            Optional<String> binaryAdvice) {
+            Optional<String> binaryAdvice,
+            Supplier<Optional<String>> textAdvice) {
         boolean isPacked() {
             return !layers.isEmpty();
         }
@@ -148,7 +153,7 @@ public final class InputBytes implements AutoCloseable {
             } catch (EOFException e) {
                 throw truncated(name, e);
             } catch (IOException e) {
-                throw damaged(name, e);
+                throw damaged(name, e, counted);
             }
         }
 
@@ -199,6 +204,7 @@ public final class InputBytes implements AutoCloseable {
                 unpacked = new BufferedInputStream(packing.decompress(unpacked));
             }
             Optional<String> binaryAdvice = BinarySignatures.advice(unpacked);
+            byte[] start = TextSignatures.start(unpacked);
             PushbackInputStream text = new PushbackInputStream(unpacked, ByteOrderMark.BYTES_MAX);
             byte[] first = text.readNBytes(ByteOrderMark.BYTES_MAX);
             Optional<ByteOrderMark> mark = ByteOrderMark.of(first)
@@ -208,13 +214,13 @@ public final class InputBytes implements AutoCloseable {
             text.unread(first, markBytes, first.length - markBytes);
             Charset found = mark.map(ByteOrderMark::encoding).or(() -> encoding).orElse(UTF_8);
             InputStream in = found.equals(UTF_8) ? text : new Utf8Stream(text, found);
-            return new Text(counted, in, found, layers, markBytes, binaryAdvice);
+            return new Text(counted, in, found, layers, markBytes, binaryAdvice, () -> TextSignatures.advice(start));
         } catch (EOFException e) {
             counted.close();
             throw truncated(name, e);
         } catch (IOException e) {
             counted.close();
-            throw e instanceof TooManyLayersException ? e : damaged(name, e);
+            throw e instanceof TooManyLayersException ? e : damaged(name, e, counted);
         } catch (RuntimeException e) {
             counted.close();
             throw e;
@@ -226,9 +232,11 @@ public final class InputBytes implements AutoCloseable {
         return of(text, "", UTF_8);
     }
 
-    /** Wraps a part of this input's text, with the same name and original encoding. */
+    /** Wraps a part of this input's text, with the same name, line numbers and original encoding. */
     public InputBytes withText(byte[] part) throws IOException {
-        return of(part, name, encoding());
+        InputBytes copy = of(part, name, encoding());
+        copy.skippedLines = skippedLines;
+        return copy;
     }
 
     /** Copies at least {@link #BUFFER_BYTES} of the text, or all of it, without consuming any. */
@@ -239,7 +247,7 @@ public final class InputBytes implements AutoCloseable {
     private static InputBytes of(byte[] text, String name, Charset encoding) throws IOException {
         Opener<Text> opener = () -> {
             CountingStream counted = new CountingStream(new ByteArrayInputStream(text));
-            return new Text(counted, counted, encoding, List.of(), 0, Optional.empty());
+            return new Text(counted, counted, encoding, List.of(), 0, Optional.empty(), Optional::empty);
         };
         return new InputBytes(opener, null, opener.open(), name, text.length);
     }
@@ -377,17 +385,35 @@ public final class InputBytes implements AutoCloseable {
 
     /** Skips byte order marks. In concatenated files, each part may start with one. */
     public void skipByteOrderMarks() throws IOException {
-        while (peek() == (MARK[0] & 0xff)) {
-            byte[] first = new byte[MARK.length];
-            int length = 0;
-            while (length < MARK.length && peek() >= 0) {
-                first[length++] = (byte) next();
+        while (skipIfNext(MARK, 0)) {
+            // The test has consumed the mark.
+        }
+    }
+
+    /** Consumes the given bytes from an index on, if all of them follow. */
+    boolean skipIfNext(byte[] bytes, int from) throws IOException {
+        for (int at = from; at < bytes.length; at++) {
+            if (peek() != (bytes[at] & 0xff)) {
+                putBack(bytes, from, at);
+                return false;
             }
-            if (!Arrays.equals(first, MARK)) {
-                putBack(first, 0, length);
-                return;
+            position++;
+        }
+        return true;
+    }
+
+    /** Discards the input's first lines, whatever they contain, unless that has been done. */
+    public void skipFirstLines(int count) throws IOException {
+        while (skippedLines < count && peek() >= 0) {
+            int next = next();
+            if (next == '\n' || (next == '\r' && peek() != '\n' && peek() != '\r')) {
+                skippedLines++;
             }
         }
+    }
+
+    public int skippedLines() {
+        return skippedLines;
     }
 
     /** Puts bytes back, to be read next. */
@@ -485,7 +511,7 @@ public final class InputBytes implements AutoCloseable {
     }
 
     boolean isReopenable() {
-        return again != null;
+        return !isStream();
     }
 
     /** Seeks in a reopenable input. The skipped part is read again only if it is compressed or in another encoding. */
@@ -511,6 +537,15 @@ public final class InputBytes implements AutoCloseable {
         }
     }
 
+    /** Also throws for text that is no table. A table may start in the same way, so ask only if nothing shows that this is one. */
+    public void requireTable() throws IOException {
+        requireNoSignature();
+        Optional<String> advice = text.textAdvice().get();
+        if (advice.isPresent()) {
+            throw new IOException(name + ": " + advice.get());
+        }
+    }
+
     /**
      * Throws if the input has the signature of a binary format, or if a bounded read-ahead finds it corrupt. In compressed inputs the checksums
      * follow the data, so garbage is read before it is detected. The input cannot be read afterwards.
@@ -524,6 +559,11 @@ public final class InputBytes implements AutoCloseable {
         while (text.isPacked() && textBytesRead < end && fill()) {
             // Read only to reach the checksum at the end.
         }
+    }
+
+    /** Whether a read has failed. */
+    public boolean isDamaged() {
+        return damage != null;
     }
 
     public long bytesRead() {
@@ -571,17 +611,17 @@ public final class InputBytes implements AutoCloseable {
         }
     }
 
-    private static IOException damaged(String name, IOException e) {
+    private static IOException damaged(String name, IOException e, CountingStream raw) {
         if (e instanceof BlockStoreException || FileFaults.isTransient(e)) {
             return new IOException(name + ": cannot be read: " + e.getMessage(), e);
         }
-        return new IOException(
-                name + ": " + InputCompression.exceededLimit(e).orElse("is corrupt or truncated: " + e.getMessage()),
-                e);
+        Optional<String> limit = InputCompression.exceededLimit(e);
+        String message = name + ": " + limit.orElse("is corrupt or truncated: " + e.getMessage());
+        return limit.isEmpty() && raw.hasEnded ? new IncompleteInputException(message, e) : new IOException(message, e);
     }
 
     private static IOException truncated(String name, EOFException e) {
-        return new IOException(name + ": is corrupt or truncated: unexpected end of file", e);
+        return new IncompleteInputException(name + ": is corrupt or truncated: unexpected end of file", e);
     }
 
     private static final class TooManyLayersException extends IOException {
@@ -596,6 +636,7 @@ public final class InputBytes implements AutoCloseable {
     static final class CountingStream extends FilterInputStream {
         private long count;
         private long trailingZeros;
+        private boolean hasEnded;
 
         CountingStream(InputStream in) {
             super(in);
@@ -604,6 +645,7 @@ public final class InputBytes implements AutoCloseable {
         @Override
         public int read() throws IOException {
             int read = in.read();
+            hasEnded = read < 0;
             if (read >= 0) {
                 count++;
                 trailingZeros = read == 0 ? trailingZeros + 1 : 0;
@@ -614,6 +656,7 @@ public final class InputBytes implements AutoCloseable {
         @Override
         public int read(byte[] target, int offset, int length) throws IOException {
             int read = in.read(target, offset, length);
+            hasEnded = read < 0;
             if (read > 0) {
                 int zeros = 0;
                 while (zeros < read && target[offset + read - 1 - zeros] == 0) {

@@ -43,7 +43,10 @@ public final class RecordReader implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RecordReader.class);
 
     private final InputBytes in;
+    private final byte[] wholeDelimiter;
+    /** Its first byte. */
     private final byte delimiter;
+
     private final boolean isQuoted;
     private final boolean skipsBlanks;
     private final byte lineEnd;
@@ -78,7 +81,9 @@ public final class RecordReader implements AutoCloseable {
 
     public RecordReader(InputBytes in, RecordSyntax form) {
         this.in = in;
-        this.delimiter = form.delimiter();
+        this.wholeDelimiter = form.delimiterBytes();
+        this.delimiter = wholeDelimiter[0];
+        this.linesRead = in.skippedLines();
         this.isQuoted = form.hasQuotes();
         this.skipsBlanks = form.skipsBlanks();
         this.lineEnd = form.lineEnd();
@@ -287,7 +292,14 @@ public final class RecordReader implements AutoCloseable {
                     return false;
                 }
                 delimiters = 0;
-            } else if (raw[i] == delimiter) {
+            } else if (raw[i] == delimiter
+                    && Arrays.equals(
+                            raw,
+                            i,
+                            Math.min(rawLength, i + wholeDelimiter.length),
+                            wholeDelimiter,
+                            0,
+                            wholeDelimiter.length)) {
                 delimiters++;
             }
         }
@@ -358,14 +370,25 @@ public final class RecordReader implements AutoCloseable {
                 dropBlanks();
                 return fieldEnd == recordEnd ? -1 : next;
             }
-            take(next);
-            if (next == fieldEnd) {
+            if (takeDelimiter(next)) {
                 dropBlanks();
-                return next;
+                return fieldEnd;
             }
+            take(next);
             addToField(next);
             takeEscaped(next);
         }
+    }
+
+    /** Consumes the rest of the delimiter, if it starts with the byte that was just read. */
+    private boolean takeDelimiter(int first) throws IOException {
+        if (first != (delimiter & 0xff) || !in.skipIfNext(wholeDelimiter, 1)) {
+            return false;
+        }
+        for (byte next : wholeDelimiter) {
+            take(next);
+        }
+        return true;
     }
 
     /** Adds the byte after a backslash to the field, whatever it is. */
@@ -452,9 +475,8 @@ public final class RecordReader implements AutoCloseable {
         while (next == '\r' && lineEnd == '\n' && (in.peek() == '\n' || in.peek() == '\r')) {
             next = in.next();
         }
-        if (next == delimiter) {
-            take(next);
-            return next;
+        if (takeDelimiter(next)) {
+            return delimiter;
         }
         if (next == lineEnd || next < 0) {
             isCutOff = next < 0;
