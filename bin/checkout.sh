@@ -187,12 +187,14 @@ keep_classes() {
     "$java" $native -XX:TieredStopAtLevel=1 -cp "$home/dist/target/lib/*" dev.sluice.dist.onebox.ClassArchiveCluster "$scratch/cluster" \
       "$java" $native $tight_heap -XX:DumpLoadedClassList="$scratch/load" -cp "$home/dist/target/lib/*" dev.sluice.dist.Sluice \
       load "$scratch/rows.tsv" --no-header --app=rows --partitions=1 --timeout=20s + \
+      "$java" $native $tight_heap -XX:DumpLoadedClassList="$scratch/replace" -cp "$home/dist/target/lib/*" dev.sluice.dist.Sluice \
+      load "$scratch/rows.tsv" --hash-key=1 --fields='*' --header --app=rows --mode=replace --force --timeout=20s + \
       "$java" $native -XX:TieredStopAtLevel=1 -XX:DumpLoadedClassList="$scratch/shell" -cp "$home/dist/target/lib/*" dev.sluice.dist.Sluice \
       shell -c 'ls -d; get --app rows 1 ""; query_bulk_load_status --app rows; remote_command server-info' ||
-      : >"$scratch/load" 2>"$scratch/shell"
+      : >"$scratch/load" 2>"$scratch/shell" 3>"$scratch/replace"
     "$java" $native $tight_heap -XX:DumpLoadedClassList="$scratch/build" -cp "$home/dist/target/lib/*" dev.sluice.dist.Sluice \
       fileset build "$scratch/rows.tsv" --no-header --root="$scratch/sets" --app=rows --partitions=1 &&
-      sed -e '/ source: /d' -e 's/ id: [0-9]*$//' "$scratch/build" "$scratch/load" "$scratch/shell" >"$scratch/classes" &&
+      sed -e '/ source: /d' -e 's/ id: [0-9]*$//' "$scratch/build" "$scratch/load" "$scratch/replace" "$scratch/shell" >"$scratch/classes" &&
       "$java" $native $tight_heap -Xmx1g -Xshare:dump -XX:SharedClassListFile="$scratch/classes" -XX:SharedArchiveFile="$kept_classes" \
         -cp "$home/dist/target/lib/*" &&
       cp "${java%/bin/java}/release" "$kept_classes.release"

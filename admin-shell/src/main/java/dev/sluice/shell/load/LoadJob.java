@@ -170,12 +170,14 @@ final class LoadJob implements AutoCloseable {
                 .setExpiresAtMs(set.lifetime().expiresAtMs())
                 .setInput(input.describe());
         if (settings.isDryRun()) {
-            comparison.compare(cluster.target(), set, input.table());
+            comparison.begin(cluster.target(), set, input.table());
+            comparison.finish();
             return forecast(cluster, set, check);
         }
         while (result.isEmpty()) {
             LoadStarter.Outcome outcome =
-                    starting.start(set, check, (target, current) -> comparison.compare(target, current, input.table()));
+                    starting.start(set, check, (target, current) -> comparison.begin(target, current, input.table()));
+            comparison.finish();
             result = outcome instanceof LoadStarter.Started started
                     ? await(cluster, starting, started.load(), writer, input)
                     : applyVerdict(((LoadStarter.Served) outcome).verdict());

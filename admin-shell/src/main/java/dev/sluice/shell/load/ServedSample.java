@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
 /**
- * The keys of about 4,000 rows that an app serves. Partitions get their entities by a hash, so a few of them stand for all.
+ * The keys of about 2,000 rows that an app serves. Partitions get their entities by a hash, so a few of them stand for all.
  *
  * @param partitions only those with rows
  * @param isComplete true if the app has no other rows

@@ -54,6 +54,7 @@ final class TableComparison {
     private final RunFileSetWriter writer;
     private final RunConsole terminal;
     private final Clock clock;
+    private @Nullable Served pending;
 
     TableComparison(RetryingCluster cluster, LoadSettings settings, RunFileSetWriter writer, Clock clock) {
         this.cluster = cluster;
@@ -93,37 +94,61 @@ final class TableComparison {
         }
     }
 
-    /** Compares the set with the app as it is now. */
-    void compare(QueryLoadTargetResponse target, LoadInput.Prepared set, Optional<TableFacts> facts)
+    /** What the app served before the load. Without {@code rows}, only the totals are compared. */
+    private record Served(
+            QueryLoadTargetResponse totals,
+            @Nullable ServedSample rows,
+            LoadInput.Prepared set,
+            Optional<TableFacts> facts) {}
+
+    /** Samples the app as it is now. Unless the load depends on the result, the lookups wait for {@link #finish}, and so overlap the download. */
+    void begin(QueryLoadTargetResponse target, LoadInput.Prepared set, Optional<TableFacts> facts)
             throws StoppedException {
         if (!applies()) {
             return;
         }
-        boolean replaces = settings.mode() == LoadMode.REPLACE;
-        Long records = facts.map(TableFacts::entities).orElse(null);
-        if (records == null && !lacksRowCounts(set)) {
-            records = set.rows();
-        }
         if (target.getAppId() == 0
                 || (writer.target().getAppId() == 0 && target.getLoads().isEmpty())) {
-            report(new TableChange(records, 0L, List.of(), List.of(), null));
+            report(new TableChange(recordsOf(set, facts), 0L, List.of(), List.of(), null));
             return;
         }
-        QueryLoadTargetResponse served = querySize(target, facts.isPresent());
-        if (replaces) {
-            facts.ifPresent(columns -> warnOfColumns(columns, served));
+        QueryLoadTargetResponse totals = querySize(target, facts.isPresent());
+        if (settings.mode() == LoadMode.REPLACE) {
+            facts.ifPresent(columns -> warnOfColumns(columns, totals));
         }
-        List<String> before = served.getLoadedFields();
-        List<String> after =
-                before.isEmpty() ? List.of() : facts.map(TableFacts::fields).orElse(before);
-        Long previous = null;
-        if (facts.isPresent() ? served.isSetServedEntities() : served.isSetServedRows()) {
-            previous = facts.isPresent() ? served.getServedEntities() : served.getServedRows();
+        pending = new Served(totals, trySample(totals, set), set, facts);
+        if (settings.minSharedPercent().isPresent()) {
+            finish();
         }
-        Share shared = tryShare(served, set);
         cluster.restartTimeout();
+    }
+
+    /** Completes the comparison that has begun, if any. */
+    void finish() throws StoppedException {
+        Served served = pending;
+        if (served == null) {
+            return;
+        }
+        pending = null;
+        boolean replaces = settings.mode() == LoadMode.REPLACE;
+        QueryLoadTargetResponse totals = served.totals;
+        List<String> before = totals.getLoadedFields();
+        List<String> after = before.isEmpty()
+                ? List.of()
+                : served.facts.map(TableFacts::fields).orElse(before);
+        Long previous = null;
+        if (served.facts.isPresent() ? totals.isSetServedEntities() : totals.isSetServedRows()) {
+            previous = served.facts.isPresent() ? totals.getServedEntities() : totals.getServedRows();
+        }
+        Share shared = null;
+        try {
+            shared = served.rows == null ? null : share(totals, served.rows, served.set);
+        } catch (SourceException | IOException e) {
+            terminal.stop().throwIfStopped();
+            skip(LoadReport.kindOf(e, false), InterruptibleCommand.describe(e));
+        }
         report(new TableChange(
-                records,
+                recordsOf(served.set, served.facts),
                 previous,
                 TableChange.lacking(after, before),
                 replaces ? TableChange.lacking(before, after) : List.of(),
@@ -131,6 +156,10 @@ final class TableComparison {
         if (replaces && shared != null) {
             judge(shared);
         }
+    }
+
+    private static @Nullable Long recordsOf(LoadInput.Prepared set, Optional<TableFacts> facts) {
+        return facts.map(TableFacts::entities).orElse(lacksRowCounts(set) ? null : Long.valueOf(set.rows()));
     }
 
     private void judge(Share shared) {
@@ -180,33 +209,31 @@ final class TableComparison {
         }
     }
 
-    /** Null if no rows were compared. */
-    private @Nullable Share tryShare(QueryLoadTargetResponse served, LoadInput.Prepared set) throws StoppedException {
+    /** Null if the app's rows cannot be compared. */
+    private @Nullable ServedSample trySample(QueryLoadTargetResponse served, LoadInput.Prepared set)
+            throws StoppedException {
         if (!FormatFeature.ROW_SAMPLES.isIn(served.getFormat())) {
             skip(LoadFailure.Kind.FAILED, describeOldFormat(served));
         } else if (served.getPartitionCount() != set.partitions()) {
             skip(LoadFailure.Kind.NOT_STARTED, "the app's partition count has changed");
         } else {
             try {
-                return share(served, set);
+                // Without the key ranges that come with row counts, all files of a partition have to be read.
+                return ServedSample.take(
+                        table, set.partitions(), lacksRowCounts(set) ? 1 : ServedSample.PARTITIONS, terminal.stop());
             } catch (ClientException e) {
                 boolean isDenied = e.error() == ErrorCode.ERR_ACL_DENY;
                 skip(
                         isDenied ? LoadFailure.Kind.FAILED : LoadFailure.Kind.NOT_STARTED,
                         isDenied ? describeDenial() : String.valueOf(e.getMessage()));
-            } catch (SourceException | IOException e) {
-                terminal.stop().throwIfStopped();
-                skip(LoadReport.kindOf(e, false), InterruptibleCommand.describe(e));
             }
         }
         return null;
     }
 
-    private @Nullable Share share(QueryLoadTargetResponse served, LoadInput.Prepared set)
+    /** Null if no row counts. */
+    private @Nullable Share share(QueryLoadTargetResponse served, ServedSample sample, LoadInput.Prepared set)
             throws SourceException, IOException, StoppedException {
-        // Without the key ranges that come with row counts, all files of a partition have to be read.
-        ServedSample sample = ServedSample.take(
-                table, set.partitions(), lacksRowCounts(set) ? 1 : ServedSample.PARTITIONS, terminal.stop());
         // Clients may have overwritten every loaded row, and the rows of a Pegasus backup look as if they had.
         Predicate<byte[]> standsForLoaded = served.isHasLoadedRows() && !sample.hasLoadedRows()
                 ? key -> served.getLoadedFields().isEmpty()

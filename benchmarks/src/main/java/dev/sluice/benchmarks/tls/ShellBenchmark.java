@@ -20,6 +20,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -38,11 +40,13 @@ import picocli.CommandLine.Spec;
 public final class ShellBenchmark implements Callable<Integer> {
     private static final int TIMEOUT_MS = 60_000;
     private static final int WARM_UP_ROUNDS = 2;
+    private static final int LOADED_RECORDS = 10_000;
     private static final List<String> COMMANDS = List.of(
             "ls",
             "get --app users ada city",
             "query_bulk_load_status --app users",
-            "remote_command --node-type replica-server replica.query-bulk-load-slots");
+            "remote_command --node-type replica-server replica.query-bulk-load-slots",
+            "load users.csv --app users --fields * --mode replace");
 
     @Spec
     private CommandSpec spec;
@@ -89,7 +93,11 @@ public final class ShellBenchmark implements Callable<Integer> {
         try (Onebox ignored = Onebox.start(layout);
                 SluiceClient client = SluiceClient.connect(layout.metaServers(), options)) {
             Readiness.await(client, 1, TIMEOUT_MS);
-            Files.writeString(directory.resolve("users.csv"), "hash_key,city\nada,London\n");
+            Files.writeString(
+                    directory.resolve("users.csv"),
+                    IntStream.range(1, LOADED_RECORDS)
+                            .mapToObj(id -> id + ",Oslo\n")
+                            .collect(Collectors.joining("", "hash_key,city\nada,London\n", "")));
             run(launcher, "load users.csv --app users --fields * --replicas 1", connection, directory);
             for (String command : COMMANDS) {
                 List<MeasuredProcess> ours = new ArrayList<>();

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * do: they have the shortest keys, and often the oldest entities. Equal rows give equal samples. Used once.
  */
 public final class RowSample {
-    private static final int RUN_ROWS = 16;
+    private static final int RUN_ROWS = 8;
     private static final int RUNS_MAX = 256;
 
     /** A smaller partition is scanned, because its few blocks give no fine positions. */
@@ -75,6 +75,7 @@ public final class RowSample {
                 reply.setIsComplete(sample.size() == all.size());
             }
         }
+        sample.sort((one, other) -> Arrays.compareUnsigned(one.key, other.key));
         for (LiveRow row : sample) {
             memory.accept(row.key.length);
             (row.isLoaded ? reply.getLoaded() : reply.getWritten()).add(Blob.of(row.key));

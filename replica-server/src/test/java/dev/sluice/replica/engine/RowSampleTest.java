@@ -56,7 +56,7 @@ final class RowSampleTest {
                 Engine engine = factory.open(directory.resolve("engine"), false)) {
             engine.writer().publish(1, new Publish(1, LoadMode.REPLACE, 1, ""), staged);
 
-            SampleRowsResponse sample = new RowSample(ValueFormat.V1, NOW, 0).take(engine.reader(), 32, bytes -> {});
+            SampleRowsResponse sample = new RowSample(ValueFormat.V1, NOW, 0).take(engine.reader(), 64, bytes -> {});
 
             List<Integer> ids = sample.getLoaded().stream()
                     .map(key -> Integer.valueOf(

@@ -21,13 +21,13 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collection;
+import java.util.Collections;
 import java.util.HexFormat;
+import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.NavigableSet;
 import java.util.Set;
-import java.util.TreeSet;
 import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
@@ -45,8 +45,8 @@ public final class RowLookup {
     private final int expiryNow;
     private final Path temporaryDirectory;
     private final StopSignal stop;
-    private final NavigableSet<byte[]> unresolved = new TreeSet<>(Arrays::compareUnsigned);
-    private final NavigableSet<byte[]> live = new TreeSet<>(Arrays::compareUnsigned);
+    private final Set<byte[]> resolved = Collections.newSetFromMap(new IdentityHashMap<>());
+    private final Set<byte[]> live = Collections.newSetFromMap(new IdentityHashMap<>());
 
     /** Rows that have expired at {@code expiryNow} (seconds since 2016) count as absent. */
     public RowLookup(FileSetSource set, int partition, int expiryNow, Path temporaryDirectory, StopSignal stop) {
@@ -77,49 +77,54 @@ public final class RowLookup {
                 file.size());
     }
 
-    /** Returns those of the stored keys that the partition has. */
-    public Set<byte[]> find(Manifest manifest, Collection<byte[]> keys)
+    /** Returns the very arrays of those stored keys that the partition has. */
+    public Set<byte[]> find(Manifest manifest, List<byte[]> keys)
             throws SourceException, IOException, StoppedException {
-        unresolved.addAll(keys);
+        List<byte[]> sorted = new ArrayList<>(keys);
+        sorted.sort(Arrays::compareUnsigned);
         // The last file that has a key decides.
         for (int i = manifest.files().size() - 1; i >= 0; i--) {
             SstFile file = manifest.files().get(i);
-            if (!keysIn(file).isEmpty()) {
+            byte[] first =
+                    HexFormat.of().parseHex(file.facts().map(SstFacts::firstKey).orElse(""));
+            byte[] last =
+                    HexFormat.of().parseHex(file.facts().map(SstFacts::lastKey).orElse(""));
+            // An empty last key is unknown.
+            List<byte[]> wanted = new ArrayList<>(last.length == 0 ? sorted : upTo(last, sorted));
+            wanted.removeIf(key -> resolved.contains(key) || Arrays.compareUnsigned(key, first) < 0);
+            if (!wanted.isEmpty()) {
                 try {
-                    readBlocks(file);
+                    readBlocks(file, wanted);
                 } catch (UnsupportedTableLayoutException e) {
-                    readCopy(file);
+                    readCopy(file, wanted);
                 }
             }
         }
         return live;
     }
 
-    private NavigableSet<byte[]> keysIn(SstFile file) {
-        byte[] first =
-                HexFormat.of().parseHex(file.facts().map(SstFacts::firstKey).orElse(""));
-        byte[] last =
-                HexFormat.of().parseHex(file.facts().map(SstFacts::lastKey).orElse(""));
-        // An empty last key is unknown.
-        return last.length > 0 && Arrays.compareUnsigned(first, last) <= 0
-                ? unresolved.subSet(first, true, last, true)
-                : unresolved.tailSet(first, true);
+    private static List<byte[]> upTo(byte[] last, List<byte[]> sorted) {
+        int end = -1
+                - Collections.binarySearch(
+                        sorted, last, (key, bound) -> Arrays.compareUnsigned(key, bound) <= 0 ? -1 : 1);
+        return sorted.subList(0, end);
     }
 
-    private void readBlocks(SstFile file) throws IOException, StoppedException, UnsupportedTableLayoutException {
+    private void readBlocks(SstFile file, List<byte[]> keys)
+            throws IOException, StoppedException, UnsupportedTableLayoutException {
         TableBlocks blocks = blocksOf(set.partition(partition), file);
-        NavigableSet<byte[]> wanted = new TreeSet<>(keysIn(file));
-        while (!wanted.isEmpty() && blocks.next()) {
+        for (int next = 0; next < keys.size() && blocks.next(); ) {
             byte[] bound = blocks.upperBound();
-            if (Arrays.compareUnsigned(wanted.first(), bound) <= 0) {
+            if (Arrays.compareUnsigned(keys.get(next), bound) <= 0) {
                 stop.throwIfStopped();
-                blocks.forRows(wanted.headSet(bound, true), this::resolve);
-                wanted.headSet(bound, true).clear();
+                List<byte[]> ofBlock = upTo(bound, keys.subList(next, keys.size()));
+                blocks.forRows(ofBlock, this::resolve);
+                next += ofBlock.size();
             }
         }
     }
 
-    private void readCopy(SstFile file) throws SourceException, IOException, StoppedException {
+    private void readCopy(SstFile file, List<byte[]> keys) throws SourceException, IOException, StoppedException {
         RocksDB.loadLibrary();
         ExtractedLibraries.deleteLoaded();
         try (PartitionCopies copies = new PartitionCopies(
@@ -131,7 +136,7 @@ public final class RowLookup {
                     SstFileReader reader = new SstFileReader(options)) {
                 reader.open(path.toString());
                 try (SstFileReaderIterator rows = reader.newIterator(uncached)) {
-                    for (byte[] key : List.copyOf(keysIn(file))) {
+                    for (byte[] key : keys) {
                         rows.seek(key);
                         rows.status();
                         if (rows.isValid() && Arrays.equals(rows.key(), key)) {
@@ -150,7 +155,7 @@ public final class RowLookup {
 
     /** Tombstones and deletion marks have the form of expired rows. */
     private void resolve(byte[] key, byte[] array, int offset, int length) {
-        unresolved.remove(key);
+        resolved.add(key);
         if (!StoredValue.hasExpired(
                 Arrays.copyOfRange(array, offset, offset + Math.min(length, StoredValue.HEADER_BYTES)), expiryNow)) {
             live.add(key);

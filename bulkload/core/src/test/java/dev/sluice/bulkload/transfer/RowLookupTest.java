@@ -56,7 +56,7 @@ final class RowLookupTest {
             add(writer.finish().get(0));
         }
         assertThat(find(0, 1, 2, 100, 77_777, 150_000, 199_998, 200_000))
-                .containsExactly(key(0), key(2), key(150_000), key(199_998));
+                .containsExactlyInAnyOrder(key(0), key(2), key(150_000), key(199_998));
         assertThat(bytesRead).isBetween(1L, files.get(0).size() / 20);
     }
 
@@ -76,7 +76,7 @@ final class RowLookupTest {
             }
             add(file);
         }
-        assertThat(find(1, 2, 3, 5, 6)).containsExactly(key(3), key(5));
+        assertThat(find(1, 2, 3, 5, 6)).containsExactlyInAnyOrder(key(3), key(5));
     }
 
     private void add(Path file) throws Exception {
