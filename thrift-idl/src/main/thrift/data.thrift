@@ -201,6 +201,13 @@ struct EntityGroup {
     2: list<base.Blob> sortKeys = [];
 }
 
+// The generation that a partition served after a load or rollback. Load ids only rise, whereas a rollback serves an old generation again.
+/** Internal: not part of the Java API, and may change in any release. */
+struct ServedGeneration {
+    1: i64 generation;
+    2: i64 loadId;
+}
+
 // What is read from one snapshot of one partition.
 /** Internal: not part of the Java API, and may change in any release. */
 struct EntityPart {
@@ -208,6 +215,8 @@ struct EntityPart {
     // As in the header of a request to that partition.
     2: i64 partitionHash;
     3: list<EntityGroup> groups = [];
+    // The newest that the client has seen in any partition of the app. A replica that is about to switch to it waits briefly.
+    4: optional ServedGeneration newest;
 }
 
 /** Internal: not part of the Java API, and may change in any release. */
@@ -222,6 +231,8 @@ struct EntityPartResult {
     // Entries as in the class PackedEntries, for each hash key in request order: the value of each named sort key, which is absent
     // if there is no such row; or the sort key and the value of each row, followed by an absent entry.
     2: list<base.Blob> chunks = [];
+    // Absent at a named epoch, in a stale read, and from servers up to 0.11.0.
+    3: optional ServedGeneration served;
 }
 
 /** Internal: not part of the Java API, and may change in any release. */

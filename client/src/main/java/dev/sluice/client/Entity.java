@@ -14,6 +14,9 @@ public final class Entity {
     private final List<byte[]> sortKeys;
     private final byte[] @Nullable [] values;
 
+    /** Set before the entity is passed on; null if its server does not tell. */
+    NewestRows.@Nullable Origin origin;
+
     Entity(List<byte[]> sortKeys, byte[] @Nullable [] values) {
         this.sortKeys = sortKeys;
         this.values = values;

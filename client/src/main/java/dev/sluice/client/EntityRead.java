@@ -3,12 +3,13 @@ package dev.sluice.client;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.data.PackedEntries;
 import dev.sluice.common.data.PartitionHash;
+import dev.sluice.common.data.RowsVersion;
 import dev.sluice.common.rpc.DataRpcs;
 import dev.sluice.wire.Blob;
 import dev.sluice.wire.data.EntityGroup;
 import dev.sluice.wire.data.EntityPart;
+import dev.sluice.wire.data.EntityPartResult;
 import dev.sluice.wire.data.GetEntitiesRequest;
-import dev.sluice.wire.data.GetEntitiesResponse;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -183,18 +184,34 @@ final class EntityRead {
                     () -> "batch read of " + size + (size == 1 ? " hash key" : " hash keys") + ", starting with "
                             + calls.described(queries.get(positions[0]).hashKey());
             PartitionTarget target = new PartitionTarget(wire.getPartitionHash(), true);
+            RowsVersion awaited =
+                    calls.context().routing().newestRows.of(calls.context().appId());
+            if (awaited.loadId() != 0) {
+                wire.setNewest(awaited.toWire());
+            }
             return ofParts.read(DataRpcs.GET_ENTITIES, new GetEntitiesRequest(List.of(wire)), target, what)
-                    .thenAccept(reply -> decode(reply, entities, what));
+                    .thenAccept(reply -> decode(reply.getResults().get(0), awaited, entities, what));
         }
 
-        private void decode(GetEntitiesResponse reply, Entity[] entities, Supplier<String> what) {
-            var entries = new PackedEntries.Reader(reply.getResults().get(0).getChunks());
+        private void decode(EntityPartResult result, RowsVersion awaited, Entity[] entities, Supplier<String> what) {
+            NewestRows.Origin origin = null;
+            if (result.isSetServed()) {
+                origin = new NewestRows.Origin(
+                        calls.context().routing().newestRows,
+                        calls.context().appId(),
+                        RowsVersion.of(result.getServed()),
+                        awaited);
+                origin.newest().onRead(origin.appId(), origin.version());
+            }
+            var entries = new PackedEntries.Reader(result.getChunks());
             int done = 0;
             try {
                 for (int group = 0; group < selections.size(); group++) {
                     EntitySelection selection = selections.get(group);
                     for (int left = wire.getGroups().get(group).getHashKeysSize(); left > 0; left--) {
-                        entities[positions[done++]] = selection.read(entries);
+                        Entity entity = selection.read(entries);
+                        entity.origin = origin;
+                        entities[positions[done++]] = entity;
                     }
                 }
             } catch (IllegalArgumentException e) {

@@ -63,6 +63,8 @@ final class Routing {
     private @Nullable CompletableFuture<Snapshot> asking;
     private @Nullable CompletableFuture<Snapshot> confirming;
 
+    final NewestRows newestRows = new NewestRows();
+
     Routing(String table, MetaGroup metas, EventLoop loop) {
         this.table = table;
         this.metas = metas;

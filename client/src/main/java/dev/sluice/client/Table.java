@@ -390,19 +390,20 @@ public final class Table {
     /**
      * Reads many entities (hash keys) from any partitions, with one request per server. The result has one entity per query, in the same
      * order. Each entity is complete and comes from one snapshot; different entities may come from different snapshots, but all come from
-     * the same app.
+     * the same app, and from the same side of a {@code replace} or rollback, unless a partition takes over a second to switch.
      *
      * <p>Fails if any partition cannot be read, so an absent value always means that the row does not exist. Fails with {@code
      * ERR_INVALID_DATA} if up to 1,000 entities of one partition exceed the server's limit for one reply, which is at most 64 MiB.
      */
     public CompletableFuture<List<Entity>> getEntities(List<EntityQuery> queries) {
         List<EntityQuery> all = List.copyOf(queries);
-        return calls.onOneApp((bound, routing) -> new EntityRead(bound, fallback, all).start(routing));
+        return calls.onOneApp((bound, routing) -> OneGeneration.read(bound, fallback, routing, all));
     }
 
     /**
      * Like {@link #getEntities}, but passes each query's outcome and position to the consumer as soon as its partition has answered. An
      * unavailable partition delays and fails only its own queries. If the name moves meanwhile, entities may come from both apps.
+     * Likewise, they may come from both sides of a {@code replace} or rollback that happens meanwhile.
      *
      * @param consumer called once for each query, in any order and possibly concurrently; must not block
      */

@@ -4,6 +4,7 @@ import dev.sluice.client.ClientException;
 import dev.sluice.client.Entity;
 import dev.sluice.client.EntityQuery;
 import dev.sluice.client.Interest;
+import dev.sluice.client.OneGeneration;
 import dev.sluice.client.Outcome;
 import dev.sluice.client.Row;
 import dev.sluice.client.Table;
@@ -16,7 +17,9 @@ import dev.sluice.redis.command.Step;
 import dev.sluice.redis.resp.ReplyWriter;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Queue;
@@ -74,6 +77,8 @@ final class Batch implements Reads {
     private boolean isPostponed;
     private boolean isStarted;
     private boolean isCutShort;
+    private boolean hasRepeated;
+    private boolean hasFailedRepeat;
 
     /** The size and number of all results, including dropped ones. */
     private long seenBytes;
@@ -153,11 +158,14 @@ final class Batch implements Reads {
         }
 
         void fail(Throwable failure) {
-            if (!isDone) {
+            if (!isDone && result != null) {
+                // A repeated read leaves its first result.
+                hasFailedRepeat = true;
+            } else if (!isDone) {
                 error = errorOf(failure);
                 hasFailures = true;
-                finish();
             }
+            finish();
         }
 
         void finish() {
@@ -170,8 +178,9 @@ final class Batch implements Reads {
 
     /** A query that is part of a batch read. */
     final class EntitySlot extends Slot<Entity> {
-        final Table table;
+        Table table;
         final EntityQuery query;
+        private long size;
 
         private EntitySlot(Table table, EntityQuery query) {
             this.table = table;
@@ -180,7 +189,7 @@ final class Batch implements Reads {
 
         void complete(Outcome<Entity> outcome) {
             if (outcome instanceof Outcome.Failed<Entity> failed) {
-                if (failed.why().error() == ErrorCode.ERR_INVALID_DATA && !isIsolated && !isDone) {
+                if (failed.why().error() == ErrorCode.ERR_INVALID_DATA && !isIsolated && !isDone && !hasRepeated) {
                     // The server's reply was too large, perhaps because of other commands.
                     keepAtMost(entry.index);
                     seenBytes += BYTES_MAX / entitySlots.size();
@@ -191,15 +200,18 @@ final class Batch implements Reads {
             }
             Entity entity = outcome.resultOrThrow();
             boolean hasOwnSortKeys = query.sortKeys().isEmpty();
-            long size = 0;
+            long firstSize = size;
+            size = 0;
             for (int i = 0; i < entity.size(); i++) {
                 byte[] value = entity.value(i).orElse(null);
                 size += value == null
                         ? 0
                         : value.length + ROW_OVERHEAD + (hasOwnSortKeys ? entity.sortKey(i).length : 0);
             }
-            (size > 0 ? worker.metrics.hits : worker.metrics.misses).increment();
-            succeed(entity, size);
+            if (!hasRepeated) {
+                (size > 0 ? worker.metrics.hits : worker.metrics.misses).increment();
+            }
+            succeed(entity, size - firstSize);
         }
     }
 
@@ -496,13 +508,41 @@ final class Batch implements Reads {
     }
 
     private void finishRead() {
-        if (--unfinished == 0) {
+        if (--unfinished == 0 && !repeatsOutdatedReads()) {
             worker.metrics.latency.record(worker.loop.nowNanos() - startNanos, TimeUnit.NANOSECONDS);
             if (hasResults()) {
                 worker.onRead();
             }
             onDone();
         }
+    }
+
+    /** Reads the entities again that predate a switch which this gateway has seen. No command then mixes two generations, or goes back. */
+    private boolean repeatsOutdatedReads() {
+        List<EntitySlot> again = new ArrayList<>();
+        boolean isMixed = false;
+        for (EntitySlot slot : entitySlots) {
+            Entity entity = slot.result;
+            if (entity != null && OneGeneration.isOutdated(entity)) {
+                isMixed = true;
+                if (!hasFailedRepeat && !isCutShort && slot.lasts() && OneGeneration.isWorthRepeating(entity)) {
+                    again.add(slot);
+                }
+            }
+        }
+        if (again.isEmpty()) {
+            worker.metrics.outdatedBatches.add(isMixed ? 1 : 0);
+            return false;
+        }
+        hasRepeated = true;
+        unfinished = again.size();
+        Map<Table, Table> views = new HashMap<>();
+        for (EntitySlot slot : again) {
+            slot.isDone = false;
+            slot.table = views.computeIfAbsent(slot.table, OneGeneration::forRepeating);
+        }
+        worker.readSoon(again);
+        return true;
     }
 
     private void onDone() {

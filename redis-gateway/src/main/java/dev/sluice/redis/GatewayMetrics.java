@@ -16,6 +16,7 @@ final class GatewayMetrics {
     final LongAdder wrongPasswords;
     final LongAdder evicted;
     final LongAdder batchReads;
+    final LongAdder outdatedBatches;
     final LongAdder replyBytes;
     final LatencyMeter latency;
     final LongAdder requestBytes = new LongAdder();
@@ -40,6 +41,9 @@ final class GatewayMetrics {
         evicted = metrics.counter(
                 "redis_evicted_connections", "Connections closed to free the memory of their requests and replies.");
         batchReads = metrics.counter("redis_batch_reads", "Batch reads into which commands were combined.");
+        outdatedBatches = metrics.counter(
+                "redis_mixed_batches",
+                "Groups of commands with rows from before a replace or rollback, because a partition did not switch in time.");
         replyBytes = metrics.counter("redis_reply_bytes", "Bytes of replies.");
         latency = metrics.latency(
                 "redis_read_latency", "Time that a group of pipelined commands waited for the cluster.");

@@ -184,6 +184,14 @@ final class EpochScenario {
         expectOk(AdminRpcs.START_BULK_LOAD, request, reply -> reply.getErr());
     }
 
+    void startRollback(long generation) {
+        StartBulkLoadRequest request = new StartBulkLoadRequest()
+                .setAppName(APP)
+                .setMode(LoadMode.ROLLBACK.getValue())
+                .setRollbackTo(generation);
+        expectOk(AdminRpcs.START_BULK_LOAD, request, reply -> reply.getErr());
+    }
+
     void awaitEndOfLoad() {
         await(
                 "the end of the load",

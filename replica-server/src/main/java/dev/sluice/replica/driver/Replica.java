@@ -71,6 +71,7 @@ public final class Replica {
 
     private final Reporter reporter;
     private final RequestCounts requests;
+    private final SwitchWait switchWait;
     private volatile @Nullable PartitionDirective lastDirective;
     private volatile boolean isEngineReadable = true;
     private long quietTicks;
@@ -92,6 +93,7 @@ public final class Replica {
         this.services = services;
         Runnable report = this::reportChanged;
         requests = new RequestCounts(loop.nowMs());
+        switchWait = new SwitchWait(loop);
         roleDriver = new RoleDriver(
                 services, identity.gpid(), loop, opened, this::perform, this::onViewChanged, this::onMember);
         RecentMutations recent = roleDriver.recentMutations();
@@ -197,6 +199,10 @@ public final class Replica {
 
     public RequestCounts requests() {
         return requests;
+    }
+
+    public SwitchWait switchWait() {
+        return switchWait;
     }
 
     public ReplicaLoads loads() {

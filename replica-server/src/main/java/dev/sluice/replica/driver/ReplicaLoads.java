@@ -44,6 +44,11 @@ public interface ReplicaLoads extends AutoCloseable {
         return false;
     }
 
+    /** The newest load or rollback that this replica has been ordered to stage; 0 for none. Thread-safe. */
+    default long newestLoadId() {
+        return 0;
+    }
+
     /** Id of the load staged here, 0 for none. A learner sends it to its primary. */
     long stagedLoadId();
 

@@ -1,6 +1,7 @@
 package dev.sluice.replica.engine;
 
 import dev.sluice.bulkload.checkpoint.IngestedLayers;
+import dev.sluice.common.data.RowsVersion;
 import dev.sluice.common.data.ValueFormat;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -26,6 +27,8 @@ public interface EngineSnapshot extends AutoCloseable {
     default void getAll(List<byte[]> keys, Consumer<byte @Nullable []> values) {
         keys.forEach(key -> values.accept(get(key)));
     }
+
+    RowsVersion version();
 
     /** Lets the caller skip a seek. The methods that look up keys apply the filter themselves. */
     default EntityFilter entityFilter() {

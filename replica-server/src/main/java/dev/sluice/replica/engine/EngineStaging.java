@@ -32,16 +32,15 @@ public interface EngineStaging {
     }
 
     /**
-     * A round of the export of kept writes.
+     * The kept writes that no finished round of the export covers.
      *
-     * @param bytes the size of the writes that it covered
-     * @param backlogBytes the size of the writes that arrived until its end, or until the start of the next round
-     * @param durationMs omits the waits between its steps
+     * @param rounds the finished rounds
+     * @param writtenBytes a counter of all recorded writes, in the same unit as {@code bytes}
      */
-    record ExportRound(long bytes, long backlogBytes, long durationMs) {}
+    record Backlog(int rounds, long bytes, long writtenBytes) {}
 
-    /** The last round; empty if the export has caught up, failed or ended. Does not block, and works on a closed engine. */
-    default Optional<ExportRound> findLastExportRound() {
+    /** Empty if the export has caught up or failed, or no writes are to be kept. Does not block, and works on a closed engine. */
+    default Optional<Backlog> findBacklog() {
         return Optional.empty();
     }
 

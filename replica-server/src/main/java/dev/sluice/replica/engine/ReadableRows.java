@@ -1,5 +1,6 @@
 package dev.sluice.replica.engine;
 
+import dev.sluice.common.data.RowsVersion;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +29,9 @@ public interface ReadableRows {
     default EntityFilter entityFilter() {
         return EntityFilter.NONE;
     }
+
+    /** The version of the present rows. */
+    RowsVersion version();
 
     /** Takes a snapshot. The caller must close it, because it holds native memory and pins obsolete files. */
     EngineSnapshot snapshot();

@@ -47,7 +47,8 @@ public final class HistoryStore {
 
     private long segmentEndMs;
     private long lastDecree;
-    private long writtenBytes;
+    private volatile long writtenBytes;
+    private volatile long pinnedBytes;
 
     /** Set by a trim, and after a restart, until the space of the deleted segments has been reclaimed. */
     private volatile boolean hasGarbage;
@@ -60,6 +61,7 @@ public final class HistoryStore {
         periods = database.readServingPeriods();
         lastDecree = appliedDecree;
         hasGarbage = !state.equals(WriteHistory.NONE);
+        measurePin();
     }
 
     public WriteHistory state() {
@@ -88,7 +90,7 @@ public final class HistoryStore {
         }
         // Rows whose expiry alone changed count too, because a publish rewrites them.
         for (RowChange row : rows) {
-            writtenBytes += bytesOf(row);
+            writtenBytes = writtenBytes + bytesOf(row);
         }
         if (nowMs != state.clockMs()) {
             database.put(batch, next);
@@ -142,7 +144,11 @@ public final class HistoryStore {
         database.put(batch, next);
         database.put(batch, nextPeriods);
         database.writeWithoutWaiting(batch);
+        boolean pins = next.pinLoadId() != state.pinLoadId();
         onWritten(next, nextPeriods);
+        if (pins) {
+            measurePin();
+        }
         if (trims) {
             hasGarbage = true;
         }
@@ -201,8 +207,17 @@ public final class HistoryStore {
     }
 
     /** The size of the writes recorded since the engine was opened. */
-    public synchronized long writtenBytes() {
+    public long writtenBytes() {
         return writtenBytes;
+    }
+
+    private void measurePin() {
+        pinnedBytes = state.pinLoadId() == 0 ? 0 : estimateBytesSince(state.pinFromMs()) - writtenBytes;
+    }
+
+    /** Estimates the size of the pinned writes without I/O. */
+    public long pinnedBytes() {
+        return pinnedBytes + writtenBytes;
     }
 
     /** Estimates the stored size of the segments that hold the writes since that time. */

@@ -58,6 +58,7 @@ final class MemberDriver implements ReplicaLoads {
     private final WriteLimit writeLimit;
     private final SwitchPriority priority;
     private MemberLoad load;
+    private volatile long newestLoadId;
     private long preparedLoadId;
     private @Nullable StagingAttempt work;
     private Ballot ballot = Ballot.NONE;
@@ -109,6 +110,11 @@ final class MemberDriver implements ReplicaLoads {
     @Override
     public long stagedLoadId() {
         return load.stagedLoadId();
+    }
+
+    @Override
+    public long newestLoadId() {
+        return newestLoadId;
     }
 
     @Override
@@ -226,7 +232,7 @@ final class MemberDriver implements ReplicaLoads {
         progressReporter.close();
         priority.close();
         staging.stop();
-        writeLimit.follow(false);
+        writeLimit.follow(false, false);
         prefetcher.discard();
         StagingAttempt running = work;
         if (running != null) {
@@ -260,13 +266,14 @@ final class MemberDriver implements ReplicaLoads {
             before = next;
         }
         load = outcome.next();
+        newestLoadId = Math.max(newestLoadId, load.state().loadId());
         prefetcher.follow(load);
         updateMetrics();
         long switching = load.switchingLoadId();
         priority.follow(
                 switching, switching != 0 && load.isToPublish() && target.view().isPrimary());
         boolean isStagingChanged = staging.follow(load.findOrderToStagePublish());
-        isStagingChanged |= writeLimit.follow(mayExportWrites());
+        isStagingChanged |= followWriteLimit();
         outcome.effects().forEach(this::perform);
         if (!outcome.passed().isEmpty() || isStagingChanged) {
             progressReporter.reportNow();
@@ -376,6 +383,10 @@ final class MemberDriver implements ReplicaLoads {
         onWork(state -> state.onGenerationChecked(check.attempt(), generation, isKept), "generation " + generation);
     }
 
+    private boolean followWriteLimit() {
+        return writeLimit.follow(mayExportWrites(), load.isToPublish() || load.rollsBack());
+    }
+
     /** After its preparation, nothing is exported until the publish, however long that waits for other members. */
     private boolean mayExportWrites() {
         return load.isToPublish()
@@ -398,7 +409,7 @@ final class MemberDriver implements ReplicaLoads {
             }
             preparedLoadId = publish.loadId();
             group.onPrepared(publish.loadId());
-            if (!closed && writeLimit.follow(mayExportWrites())) {
+            if (!closed && followWriteLimit()) {
                 reportNow();
             }
         });

@@ -170,7 +170,10 @@ final class PublishStaging {
             ended = next.done;
             // An export that is behind must not queue behind verifications that wait for the CPU budget.
             boolean isUrgent = isAwaited.test(order)
-                    || target.engine().findLastExportRound().isPresent();
+                    || target.engine()
+                            .findBacklog()
+                            .filter(backlog -> backlog.rounds() > 0)
+                            .isPresent();
             try {
                 node.workers(isUrgent ? LoadWorkers.SWITCH_PRIORITY : order.priority())
                         .execute(next);

@@ -3,24 +3,29 @@ package dev.sluice.replica.load;
 import dev.sluice.bulkload.load.member.MemberReport;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.driver.LoadTarget;
-import dev.sluice.replica.engine.EngineStaging.ExportRound;
+import dev.sluice.replica.engine.EngineStaging.Backlog;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Asks the primary to limit client writes while the export of kept writes does not gain on them. Each round would otherwise take as long as
- * the last, and the publish would block writes for one more. Confined to the replica's event loop.
+ * the last, and the publish would block writes for one more.
+ *
+ * <p>A round is outpaced once the writers have added half as much as it has to copy. They then get a quarter of the rate at which the round
+ * would have copied if it ended now. That rate counts the wait for a thread, so it reflects the cost of each write and the other partitions
+ * of the server. Confined to the replica's event loop.
  */
 final class WriteLimit {
+    /** Clients would hardly notice if the publish took this long. */
     private static final long REVIEW_MS = 250;
 
-    /** Clients would hardly notice if the publish took this long. */
-    private static final long SHORT_ROUND_MS = 250;
+    /** The publish copies this much without a long pause, so a smaller round counts as one of this size. */
+    private static final long SMALL_ROUND_BYTES = 256 << 10;
 
     /** The writers get this fraction of the export's rate, so the backlog shrinks by that factor in each round. */
     private static final int RATE_DIVISOR = 4;
 
-    /** A round that has stalled must not stop the writers. */
-    private static final long BYTES_PER_SECOND_MIN = 256 << 10;
+    /** A round that has stalled must not stop the writers, so they keep this fraction of their first limit. */
+    private static final int FLOOR_DIVISOR = 16;
 
     private final LoadTarget target;
     private final Runnable onReportChanged;
@@ -29,22 +34,33 @@ final class WriteLimit {
     /** 0 means unlimited. */
     private long bytesPerSecond;
 
-    /** Tells the round that has set the limit from later ones. */
-    private long limitingRoundBytes;
+    private long floor;
+    private boolean isAwaited;
+
+    /** The backlog when the round in progress became due; null if none is. */
+    private @Nullable Backlog round;
+
+    private long roundSinceMs;
 
     WriteLimit(LoadTarget target, Runnable onReportChanged) {
         this.target = target;
         this.onReportChanged = onReportChanged;
     }
 
-    /** Starts, continues or stops watching the export. Returns true if that changes the report. */
-    boolean follow(boolean mayExport) {
+    /**
+     * Starts, continues or stops watching the export. Returns true if that changes the report.
+     *
+     * @param isUrgent false if the first round has no priority, so that its duration says nothing about the writers
+     */
+    boolean follow(boolean mayExport, boolean isUrgent) {
+        isAwaited = isUrgent;
         long before = bytesPerSecond;
         if (mayExport && timer == null) {
             timer = target.loop().schedule(REVIEW_MS, this::review);
         } else if (!mayExport && timer != null) {
             timer.cancel();
             timer = null;
+            round = null;
             bytesPerSecond = 0;
         }
         return bytesPerSecond != before;
@@ -59,21 +75,32 @@ final class WriteLimit {
     private void review() {
         timer = target.loop().schedule(REVIEW_MS, this::review);
         long before = bytesPerSecond;
-        ExportRound round = target.engine().findLastExportRound().orElse(null);
-        if (round == null) {
+        long nowMs = target.loop().nowMs();
+        Backlog backlog = target.engine()
+                .findBacklog()
+                .filter(found -> isAwaited || found.rounds() > 0)
+                .orElse(null);
+        Backlog begun = round;
+        if (backlog == null) {
+            round = null;
             bytesPerSecond = 0;
-        } else if (isOutpaced(round) && (before == 0 || round.bytes() != limitingRoundBytes)) {
-            long rate = 1000 * round.bytes() / round.durationMs() / RATE_DIVISOR;
-            // If the last limit was not enough, the export spends much of its time waiting for a thread.
-            bytesPerSecond = Math.max(BYTES_PER_SECOND_MIN, before == 0 ? rate : Math.min(rate, before / 2));
-            limitingRoundBytes = round.bytes();
+        } else if (begun == null) {
+            round = backlog;
+            roundSinceMs = nowMs;
+        } else {
+            long bytes = Math.max(SMALL_ROUND_BYTES, begun.bytes());
+            if (backlog.writtenBytes() - begun.writtenBytes() > bytes / 2) {
+                long rate = Math.max(1, 1000 * bytes / RATE_DIVISOR / (nowMs - roundSinceMs));
+                floor = before == 0 ? Math.max(1, rate / FLOOR_DIVISOR) : floor;
+                bytesPerSecond = Math.max(floor, before == 0 ? rate : Math.min(rate, before));
+            }
+            if (backlog.rounds() != begun.rounds()) {
+                round = backlog;
+                roundSinceMs = nowMs;
+            }
         }
         if (bytesPerSecond != before) {
             onReportChanged.run();
         }
-    }
-
-    private static boolean isOutpaced(ExportRound round) {
-        return round.durationMs() > SHORT_ROUND_MS && round.backlogBytes() > round.bytes() / 2;
     }
 }

@@ -3,6 +3,7 @@ package dev.sluice.replica.request;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
+import dev.sluice.common.data.RowsVersion;
 import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.metrics.LatencyMeter;
@@ -52,6 +53,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -411,7 +413,7 @@ final class ReadHandlers {
                 if (throttled.rejected() || throttled.waitMs() > 0) {
                     replica.requests().keys().onThrottled(KeyMeasure.READS, 1);
                 }
-                gates.applyVerdict(replica, throttled, responder, header.backupRequest(), () -> begin(read));
+                gates.applyVerdict(replica, throttled, responder, header.backupRequest(), () -> beginAfterSwitch(read));
             } else {
                 admission.refuse(verdict, responder);
             }
@@ -424,6 +426,30 @@ final class ReadHandlers {
             return scan.getStartKey();
         }
         return rpc.equals(DataRpcs.SORTKEY_COUNT) ? ((Blob) request).bytes() : request;
+    }
+
+    /** Holds a part of a batch read while this replica is about to switch to a generation that the client has seen elsewhere. */
+    private <Q extends TBase<?, ?>, R extends TBase<?, ?>> void beginAfterSwitch(Read<Q, R> read) {
+        Replica replica = read.replica();
+        if (read.request() instanceof EntityPart part && part.isSetNewest() && hasVersion(read.header())) {
+            RowsVersion newest = RowsVersion.of(part.getNewest());
+            BooleanSupplier isBehind = () -> {
+                ReadableRows rows = rowsOf(replica, read.gate().rules(), 0);
+                return rows != null && rows.version().precedes(newest) && serves(read);
+            };
+            if (isBehind.getAsBoolean()
+                    && replica.loads().newestLoadId() >= newest.loadId()
+                    && replica.switchWait()
+                            .hold(newest.loadId(), isBehind, read.client().leftMs() / 2, () -> begin(read))) {
+                return;
+            }
+        }
+        begin(read);
+    }
+
+    /** A named epoch is a snapshot already, and a stale read promises nothing. */
+    private static boolean hasVersion(RequestHeader header) {
+        return header.epoch() == 0 && !header.isStaleRead();
     }
 
     private <Q extends TBase<?, ?>, R extends TBase<?, ?>> void begin(Read<Q, R> read) {
@@ -477,9 +503,17 @@ final class ReadHandlers {
         };
         @Nullable R reply;
         try {
-            reply = fromMemory
-                    ? read.reading().readFromMemory(replica, rows, rules, read.request(), memory)
-                    : read.reading().read(replica, rows, rules, read.request(), memory);
+            RowsVersion version;
+            // If the replica switches meanwhile, it is unknown which rows a part has read.
+            do {
+                version = rows.version();
+                reply = fromMemory
+                        ? read.reading().readFromMemory(replica, rows, rules, read.request(), memory)
+                        : read.reading().read(replica, rows, rules, read.request(), memory);
+            } while (reply instanceof EntityPartResult && version.precedes(rows.version()));
+            if (reply instanceof EntityPartResult result && hasVersion(read.header())) {
+                result.setServed(version.toWire());
+            }
         } catch (LimitExceededException e) {
             read.responder().fail(e);
             return true;

@@ -1,6 +1,7 @@
 package dev.sluice.replica.storage;
 
 import dev.sluice.bulkload.checkpoint.IngestedLayers;
+import dev.sluice.common.data.RowsVersion;
 import dev.sluice.common.data.ValueFormat;
 import dev.sluice.replica.engine.Engine;
 import dev.sluice.replica.engine.EngineCompaction;
@@ -74,6 +75,11 @@ public final class CorruptionReportingEngine implements EngineReader, EngineMain
     @Override
     public @Nullable SortedMap<byte[], byte[]> getEntityFromMemory(byte[] prefix) {
         return reader.getEntityFromMemory(prefix);
+    }
+
+    @Override
+    public RowsVersion version() {
+        return reader.version();
     }
 
     @Override
@@ -216,6 +222,11 @@ public final class CorruptionReportingEngine implements EngineReader, EngineMain
 
         private WatchedSnapshot(EngineSnapshot snapshot) {
             this.snapshot = snapshot;
+        }
+
+        @Override
+        public RowsVersion version() {
+            return snapshot.version();
         }
 
         @Override

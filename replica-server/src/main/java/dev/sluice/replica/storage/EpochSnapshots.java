@@ -1,5 +1,6 @@
 package dev.sluice.replica.storage;
 
+import dev.sluice.common.data.RowsVersion;
 import dev.sluice.common.data.ValueFormat;
 import dev.sluice.common.time.Clock;
 import dev.sluice.replica.engine.EngineSnapshot;
@@ -226,6 +227,11 @@ public final class EpochSnapshots {
     /** A read in progress fails if the snapshot is released; an open cursor pins the snapshot. */
     private record RowsAtEpoch(EngineSnapshot taken) implements ReadableRows {
         @Override
+        public RowsVersion version() {
+            return taken.version();
+        }
+
+        @Override
         public byte @Nullable [] get(byte[] key) {
             return taken.get(key);
         }
@@ -248,6 +254,11 @@ public final class EpochSnapshots {
 
     /** A view of a shared snapshot. Closing the view leaves the snapshot open for other readers. */
     private record Borrowed(EngineSnapshot taken) implements EngineSnapshot {
+        @Override
+        public RowsVersion version() {
+            return taken.version();
+        }
+
         @Override
         public byte @Nullable [] get(byte[] key) {
             return taken.get(key);

@@ -119,7 +119,7 @@ class EngineCloseStressTest {
                 engine -> engine.maintenance().findBackgroundDamage(),
                 engine -> engine.staging().discardPrepared(),
                 engine -> engine.staging().preparationProgress(),
-                engine -> engine.staging().findLastExportRound(),
+                engine -> engine.staging().findBacklog(),
                 engine -> engine.maintenance().firstKnownExpiry(),
                 engine -> engine.reader().get(KEY),
                 engine -> engine.reader().getFromMemory(KEY),

@@ -163,16 +163,10 @@ final class StagedPublishTest {
         assertThat(calls).startsWith("step", "pause");
         assertThat(calls.subList(calls.size() / 2, calls.size()).contains("pause"))
                 .isEqualTo(writesPerStep == 0);
-        assertThat(engine.staging()
-                        .findLastExportRound()
-                        .filter(round -> round.backlogBytes() > round.bytes() / 2)
-                        .isPresent())
-                .isEqualTo(writesPerStep > 0);
+        assertThat(engine.staging().findBacklog().isPresent()).isEqualTo(writesPerStep > 0);
 
         engine.staging().preparePublish(publish, staged);
-        assertThat(engine.staging().findLastExportRound())
-                .as("no round follows")
-                .isEmpty();
+        assertThat(engine.staging().findBacklog()).as("no round follows").isEmpty();
     }
 
     @Test

@@ -35,7 +35,7 @@ final class FakeTarget implements LoadTarget, EngineStaging {
     long writeLimit;
 
     @Nullable
-    ExportRound lastRound;
+    Backlog backlog;
 
     Predicate<Resources> stageStep = reserve -> false;
     final List<String> engineCalls = new ArrayList<>();
@@ -175,8 +175,8 @@ final class FakeTarget implements LoadTarget, EngineStaging {
     }
 
     @Override
-    public Optional<ExportRound> findLastExportRound() {
-        return Optional.ofNullable(lastRound);
+    public Optional<Backlog> findBacklog() {
+        return Optional.ofNullable(backlog);
     }
 
     @Override

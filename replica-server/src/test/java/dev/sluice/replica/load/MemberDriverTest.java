@@ -28,7 +28,7 @@ import dev.sluice.common.metrics.Metrics;
 import dev.sluice.common.time.testing.VirtualTime;
 import dev.sluice.replica.ReplicaOptions;
 import dev.sluice.replica.driver.HistoryPin;
-import dev.sluice.replica.engine.EngineStaging.ExportRound;
+import dev.sluice.replica.engine.EngineStaging.Backlog;
 import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.replication.RoleName;
 import dev.sluice.replica.throttle.NodeThrottle;
@@ -296,49 +296,41 @@ final class MemberDriverTest {
         });
     }
 
+    /** A round of 40 MB has waited or run for 2 s, while the writers have added some. */
     @ParameterizedTest
-    @CsvSource({
-        "40, 30, 2000, 5000000", // rounds barely shrink
-        "40, 90, 2000, 5000000",
-        "40, 10, 2000, 0",
-        "4, 9, 200, 0", // the publish can export as much without a long pause
-        "0, 9, 2000, 262144"
-    })
-    void writersGetAQuarterOfTheRateOfAnExportThatTheyOutpace(long mb, long backlogMb, long ms, long limit)
-            throws IOException {
+    @CsvSource({"1, 30, 5000000", "1, 90, 5000000", "1, 10, 0", "0, 90, 0"})
+    void writersGetAQuarterOfTheRateOfARoundThatTheyOutpace(int rounds, long addedMb, long limit) throws IOException {
         withStagedLoad((loads, metrics) -> {
-            target.lastRound = new ExportRound(mb * 1_000_000, backlogMb * 1_000_000, ms);
+            target.backlog = new Backlog(rounds, 40_000_000, 0);
             loads.onDirective(toReplace(4).setKeepFromMs(1));
-            time.advance(300);
+            time.advance(2_100);
+            target.backlog = new Backlog(rounds, 40_000_000, addedMb * 1_000_000);
+            time.advance(200);
             assertThat(target.writeLimit).isEqualTo(limit);
             assertThat(ownReport(loads).message().contains("limited to " + limit))
                     .isEqualTo(limit > 0);
+
+            time.advance(600_000);
+            assertThat(target.writeLimit).as("after a stall").isEqualTo(limit / 16);
         });
     }
 
-    @Test
-    void aLimitIsHalvedAfterEachFurtherRoundThatGainsTooLittle() throws IOException {
-        withStagedLoad((loads, metrics) -> {
-            loads.onDirective(toReplace(4).setKeepFromMs(1));
-            List<Long> limits = new ArrayList<>();
-            for (long mb : List.of(40L, 48L, 56L, 400L)) {
-                target.lastRound = new ExportRound(mb * 1_000_000, 50_000_000, mb * 25);
-                time.advance(5_000);
-                limits.add(target.writeLimit / 100_000);
-            }
-            assertThat(limits).containsExactly(100L, 50L, 25L, 25L);
-        });
+    private void outpace() {
+        for (long written : List.of(0L, 1L << 30)) {
+            target.backlog = new Backlog(1, 1 << 30, written);
+            time.advance(300);
+        }
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"caught up", "paused", "canceled", "proposed"})
     void aLimitEndsWithItsCause(String end) throws IOException {
         withStagedLoad((loads, metrics) -> {
-            target.lastRound = new ExportRound(1 << 30, 1 << 30, 9_000);
             loads.onDirective(toReplace(4).setKeepFromMs(1));
-            time.advance(300);
+            outpace();
+            assertThat(target.writeLimit).isPositive();
             switch (end) {
-                case "caught up" -> target.lastRound = null;
+                case "caught up" -> target.backlog = null;
                 case "paused" -> loads.onDirective(toReplace(4).setKeepFromMs(1).setGoal(LoadGoal.PAUSE));
                 case "canceled" -> loads.onDirective(cleanUpDirective(4));
                 default -> {
@@ -359,8 +351,7 @@ final class MemberDriverTest {
             loads.onDirective(toPublish(4).setKeepFromMs(1));
             target.prepareEnds.get(0).accept(null);
             loads.onDirective(toPublish(4).setKeepFromMs(1).setAwaitsTurn(true));
-            target.lastRound = new ExportRound(1 << 30, 1 << 30, 9_000);
-            time.advance(300);
+            outpace();
             assertThat(ownReport(loads).message()).contains("limited");
 
             loads.onDirective(toPublish(4).setKeepFromMs(1));

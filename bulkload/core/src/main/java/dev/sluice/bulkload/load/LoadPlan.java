@@ -58,8 +58,7 @@ public record LoadPlan(
 
     /** Whether the publish only makes another generation current, once the members have filled it. */
     public boolean onlySwitches() {
-        return mode == LoadMode.REPLACE.getValue()
-                || (isRollback() && !conditionsOrNone().keepFrom().keepsWrites());
+        return mode == LoadMode.REPLACE.getValue() || isRollback();
     }
 
     public LoadPlan withMinReplicaCount(int count) {

@@ -1,6 +1,7 @@
 package dev.sluice.replica.engine.db;
 
 import dev.sluice.bulkload.table.TableMetadata;
+import dev.sluice.common.data.RowsVersion;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.EntityFilter;
 import dev.sluice.replica.engine.ReadableRows;
@@ -45,6 +46,8 @@ public final class Generation {
 
     /** The {@link ExpiryBound} when this generation was replaced, which spares a rollback a scan of all rows. Lost in a restart. */
     volatile long replacedFirstExpiry = TableMetadata.UNKNOWN_EXPIRY;
+
+    volatile RowsVersion version = RowsVersion.FIRST;
 
     private volatile boolean compacts;
     private volatile boolean dropped;
@@ -187,6 +190,11 @@ public final class Generation {
     }
 
     /** Id of the load that created this generation; 0 for the initial one. */
+    /** As of the last time that this generation became current. */
+    public RowsVersion version() {
+        return version;
+    }
+
     public long id() {
         return id;
     }

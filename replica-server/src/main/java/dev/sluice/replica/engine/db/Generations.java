@@ -1,5 +1,6 @@
 package dev.sluice.replica.engine.db;
 
+import dev.sluice.common.data.RowsVersion;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.EngineStatus;
 import dev.sluice.replica.engine.db.Generation.Family;
@@ -62,6 +63,7 @@ public final class Generations {
             }
         }
         current = Objects.requireNonNull(published.get(currentId), "checked when opened");
+        current.version = new RowsVersion(currentId, publishedLoadId);
         SavedFilter.deleteAllExcept(directory, published.keySet());
         filteredGenerations = database.read(Fact.FILTERED_GENERATIONS);
         updateFilters();
@@ -124,7 +126,8 @@ public final class Generations {
         }
     }
 
-    public void switchTo(Generation next, long replacedFirstExpiry) {
+    public void switchTo(Generation next, long loadId, long replacedFirstExpiry) {
+        next.version = new RowsVersion(next.id(), loadId);
         current.replacedFirstExpiry = replacedFirstExpiry;
         published.put(next.id(), next);
         current = next;

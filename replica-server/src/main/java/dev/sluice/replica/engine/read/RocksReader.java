@@ -1,5 +1,6 @@
 package dev.sluice.replica.engine.read;
 
+import dev.sluice.common.data.RowsVersion;
 import dev.sluice.replica.engine.EngineDigest;
 import dev.sluice.replica.engine.EngineReader;
 import dev.sluice.replica.engine.EngineSize;
@@ -74,6 +75,11 @@ public final class RocksReader implements EngineReader {
     @Override
     public EntityFilter entityFilter() {
         return generations.current().filter().ofCurrentRows();
+    }
+
+    @Override
+    public RowsVersion version() {
+        return generations.current().version();
     }
 
     @Override

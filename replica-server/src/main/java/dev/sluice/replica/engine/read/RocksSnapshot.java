@@ -2,6 +2,7 @@ package dev.sluice.replica.engine.read;
 
 import dev.sluice.bulkload.checkpoint.IngestedLayers;
 import dev.sluice.bulkload.rows.Tombstone;
+import dev.sluice.common.data.RowsVersion;
 import dev.sluice.common.data.ValueFormat;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.EngineSnapshot;
@@ -48,6 +49,7 @@ final class RocksSnapshot implements EngineSnapshot {
     private final GenerationFilter generationFilter;
     private final long arrivals;
     private final long sequence;
+    private final RowsVersion version;
 
     /** The native side of the snapshot. */
     private static final class View {
@@ -112,10 +114,16 @@ final class RocksSnapshot implements EngineSnapshot {
     RocksSnapshot(Path directory, Pin<Family> generation) {
         this.directory = directory;
         generationFilter = generation.get().generation().filter();
+        version = generation.get().generation().version();
         arrivals = generationFilter.deadRanges().visibleArrivals();
         View taken = new View(generation);
         sequence = taken.snapshot.getSequenceNumber();
         view = new NativeRefCount<>(taken, View::free, directory + ": the snapshot is closed");
+    }
+
+    @Override
+    public RowsVersion version() {
+        return version;
     }
 
     @Override

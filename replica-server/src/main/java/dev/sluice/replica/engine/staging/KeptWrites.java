@@ -5,7 +5,7 @@ import dev.sluice.common.file.FileSystem;
 import dev.sluice.common.file.LocalFileSystem;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.EngineStaging;
-import dev.sluice.replica.engine.EngineStaging.ExportRound;
+import dev.sluice.replica.engine.EngineStaging.Backlog;
 import dev.sluice.replica.engine.db.ExpiryBound;
 import dev.sluice.replica.engine.db.Generations;
 import dev.sluice.replica.engine.db.RocksDatabase;
@@ -80,7 +80,14 @@ public final class KeptWrites {
 
     private HistoryStore.Cut exportedThrough = HistoryStore.Cut.START;
     private @Nullable Round round;
-    private volatile @Nullable ExportRound lastRound;
+
+    /** For other threads; null before the first round has ended. */
+    private volatile @Nullable Coverage coverage;
+
+    private volatile boolean hasFailed;
+
+    /** @param slackBytes so many further writes need no round */
+    private record Coverage(long loadId, int rounds, long writtenBytes, long slackBytes) {}
 
     /** Does nothing outside {@link #stage}. */
     private Runnable pause = () -> {};
@@ -90,6 +97,10 @@ public final class KeptWrites {
 
     private boolean hasOperations;
     private boolean hasLostLead;
+
+    /** True within {@link #prepare}. */
+    private boolean isFinal;
+
     private int reads;
     private int rounds;
     private long exportedBytes;
@@ -118,11 +129,9 @@ public final class KeptWrites {
      * @param nextKey the first key that is not exported yet
      * @param diskBytes the estimated size of the files that are still to be written
      * @param exportedBefore {@code exportedBytes} at its start
-     * @param spentNanos the duration of its steps so far
      */
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    private record Round(
-            HistoryStore.Cut through, byte[] nextKey, long diskBytes, long exportedBefore, long spentNanos) {}
+    private record Round(HistoryStore.Cut through, byte[] nextKey, long diskBytes, long exportedBefore) {}
 
     /**
      * The kept writes that the target of a publish still lacks: first {@code files}, then {@code lastWrites}.
@@ -166,7 +175,7 @@ public final class KeptWrites {
      */
     boolean stage(Publish publish, List<Path> stagedFiles, LongConsumer reserve, Runnable mayWait)
             throws RocksDBException, IOException {
-        boolean isBehind = false;
+        boolean isComplete = false;
         pause = mayWait;
         try {
             begin(publish, stagedFiles);
@@ -175,20 +184,31 @@ public final class KeptWrites {
                 reserve.accept(current == null ? estimateNextRound() : current.diskBytes());
                 exportFile(publish, true);
             }
-            isBehind = isDue();
-            return round != null || (rounds < ROUNDS_MAX && isBehind);
+            // An export that is behind after a round no longer pauses.
+            hasLostLead = isDue() && (hasLostLead || round == null);
+            isComplete = true;
+            return round != null || (rounds < ROUNDS_MAX && isDue());
         } finally {
             pause = () -> {};
-            if (!isBehind) {
-                lastRound = null;
-                hasLostLead = false;
-            }
+            hasFailed = !isComplete;
         }
     }
 
     /** Thread-safe. */
-    Optional<ExportRound> findLastRound() {
-        return Optional.ofNullable(lastRound);
+    Optional<Backlog> findBacklog() {
+        WriteHistory state = history.state();
+        Coverage covered = coverage;
+        long writtenBytes = history.writtenBytes();
+        if (hasFailed || state.pinLoadId() == 0) {
+            return Optional.empty();
+        }
+        if (covered == null || covered.loadId != state.pinLoadId()) {
+            return Optional.of(new Backlog(0, history.pinnedBytes(), writtenBytes));
+        }
+        long bytes = writtenBytes - covered.writtenBytes;
+        return bytes > covered.slackBytes
+                ? Optional.of(new Backlog(covered.rounds, bytes, writtenBytes))
+                : Optional.empty();
     }
 
     /** An export pauses only while so few writes arrive that they will need no further round. */
@@ -204,25 +224,28 @@ public final class KeptWrites {
     }
 
     private boolean isDue() {
+        return rounds == 0 || round != null || unexportedBytes() > slackBytes();
+    }
+
+    private long slackBytes() {
         // Overwritten values count too: the export of a few counters never grows, but each round adds a file and a
         // segment.
         long coveredBytes = Math.max(exportedBytes, exportedThrough.writtenBytes() - writtenBytesAtStart);
-        return rounds == 0
-                || round != null
-                || unexportedBytes() > Math.max(SMALL_ROUND_BYTES, coveredBytes / GROWTH_DIVISOR);
+        return isFinal ? SMALL_ROUND_BYTES : Math.max(SMALL_ROUND_BYTES, coveredBytes / GROWTH_DIVISOR);
     }
 
     /** Exports until few writes are left. */
     void prepare(Publish publish, List<Path> stagedFiles) throws RocksDBException, IOException {
         try {
             begin(publish, stagedFiles);
+            isFinal = true;
             finishRound(publish, true);
-            for (int i = 0; i < ROUNDS_MAX && (rounds == 0 || unexportedBytes() > SMALL_ROUND_BYTES); i++) {
+            for (int i = 0; i < ROUNDS_MAX && isDue(); i++) {
                 exportFile(publish, true);
                 finishRound(publish, true);
             }
         } finally {
-            lastRound = null;
+            isFinal = false;
         }
     }
 
@@ -270,16 +293,9 @@ public final class KeptWrites {
     private void exportFile(Publish publish, boolean summarizes) throws RocksDBException, IOException {
         Round current = round;
         if (current == null) {
-            ExportRound last = lastRound;
-            if (last != null) {
-                // The export is behind, and may have waited for a thread since then.
-                lastRound = new ExportRound(last.bytes(), unexportedBytes(), last.durationMs());
-                hasLostLead = true;
-            }
-            current = new Round(history.cut(), new byte[0], estimateNextRound(), exportedBytes, 0);
+            current = new Round(history.cut(), new byte[0], estimateNextRound(), exportedBytes);
             round = current;
         }
-        long startNanos = System.nanoTime() - current.spentNanos();
         files.createDirectories(directory);
         Path file = directory.resolve(String.format(Locale.ROOT, "%06d.sst", fileCount));
         Path summaryFile = directory.resolve(String.format(Locale.ROOT, "%06d.summaries", summaries.size()));
@@ -311,20 +327,17 @@ public final class KeptWrites {
                         current.through(),
                         progress.nextKey(),
                         Math.max(0, current.diskBytes() - diskBytes),
-                        current.exportedBefore(),
-                        System.nanoTime() - startNanos);
+                        current.exportedBefore());
                 return;
             }
         }
-        long coveredBytes =
-                rounds == 0 ? exportedBytes : current.through().writtenBytes() - exportedThrough.writtenBytes();
         exportedThrough = current.through();
         plainThroughDecree = hasOperations ? plainThroughDecree : exportedThrough.decree();
-        lastRound = new ExportRound(coveredBytes, unexportedBytes(), (System.nanoTime() - startNanos) / 1_000_000);
         round = null;
         if (rounds++ == 0) {
             writtenBytesAtStart = exportedThrough.writtenBytes();
         }
+        coverage = new Coverage(loadId, rounds, exportedThrough.writtenBytes(), slackBytes());
     }
 
     /** How far a replay came; {@code nextKey} is null if it is complete. */
@@ -443,7 +456,7 @@ public final class KeptWrites {
         summaries.clear();
         exportedThrough = HistoryStore.Cut.START;
         round = null;
-        lastRound = null;
+        coverage = null;
         hasLostLead = false;
         plainThroughDecree = 0;
         hasOperations = false;
@@ -457,7 +470,8 @@ public final class KeptWrites {
     /** Forgets the export and its pin. No hidden generation may hold exported writes afterwards. */
     void reset() {
         loadId = 0;
-        lastRound = null;
+        coverage = null;
+        hasFailed = false;
     }
 
     /** Forgets the export and deletes its files. */

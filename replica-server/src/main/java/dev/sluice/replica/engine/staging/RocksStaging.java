@@ -72,11 +72,11 @@ public final class RocksStaging implements EngineStaging {
     }
 
     @Override
-    public Optional<ExportRound> findLastExportRound() {
+    public Optional<Backlog> findBacklog() {
         try (Pin<Parts> open = parts.tryPin()) {
             return open == null
                     ? Optional.empty()
-                    : open.get().ingestion().keptWrites().findLastRound();
+                    : open.get().ingestion().keptWrites().findBacklog();
         }
     }
 

@@ -233,7 +233,7 @@ public final class RocksWriter implements EngineWriter {
         applied.setWritesSinceSwitch(next.writesSinceSwitch());
         open.history().onWritten(next.history(), next.periods());
         if (switches) {
-            generations.switchTo(target, outgoingExpiry);
+            generations.switchTo(target, publish.loadId(), outgoingExpiry);
             open.ingestion().onSwitched();
             open.compaction().cancel(); // it works on a generation that is no longer current
         }

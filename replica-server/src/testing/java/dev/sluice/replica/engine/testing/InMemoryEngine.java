@@ -1,6 +1,7 @@
 package dev.sluice.replica.engine.testing;
 
 import dev.sluice.bulkload.rows.Tombstone;
+import dev.sluice.common.data.RowsVersion;
 import dev.sluice.common.data.StoredValue;
 import dev.sluice.common.data.ValueFormat;
 import dev.sluice.common.file.FileSystem;
@@ -395,10 +396,15 @@ final class InMemoryEngine
     }
 
     @Override
+    public synchronized RowsVersion version() {
+        return new RowsVersion(current.generation(), current.publishedLoadId());
+    }
+
+    @Override
     public synchronized EngineSnapshot snapshot() {
         requireOpen();
         users++;
-        return new InMemorySnapshot(current.rows(), this::leave, this::requireIntact);
+        return new InMemorySnapshot(current.rows(), version(), this::leave, this::requireIntact);
     }
 
     @Override

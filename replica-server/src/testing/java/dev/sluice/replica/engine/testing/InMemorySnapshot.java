@@ -1,6 +1,7 @@
 package dev.sluice.replica.engine.testing;
 
 import dev.sluice.bulkload.rows.Tombstone;
+import dev.sluice.common.data.RowsVersion;
 import dev.sluice.common.data.ValueFormat;
 import dev.sluice.replica.engine.EngineException;
 import dev.sluice.replica.engine.EngineSnapshot;
@@ -15,17 +16,25 @@ import org.jspecify.annotations.Nullable;
 final class InMemorySnapshot implements EngineSnapshot {
     private final NavigableMap<byte[], byte[]> entries;
     private final NavigableMap<byte[], byte[]> visible;
+    private final RowsVersion version;
     private final Runnable leave;
     private final Runnable requireIntact;
     private int users = 1;
     private boolean closed;
 
     /** Creates the snapshot; {@code leave} runs once, after it and its last cursor are closed. */
-    InMemorySnapshot(NavigableMap<byte[], byte[]> entries, Runnable leave, Runnable requireIntact) {
+    InMemorySnapshot(
+            NavigableMap<byte[], byte[]> entries, RowsVersion version, Runnable leave, Runnable requireIntact) {
+        this.version = version;
         this.entries = entries;
         this.visible = EngineState.visible(entries);
         this.leave = leave;
         this.requireIntact = requireIntact;
+    }
+
+    @Override
+    public RowsVersion version() {
+        return version;
     }
 
     @Override

@@ -1,0 +1,76 @@
+package dev.sluice.client;
+
+import dev.sluice.common.Internal;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+
+/**
+ * Keeps a batch from mixing the rows from before and after a {@code replace} or rollback. Each part tells its replica the newest generation
+ * that the client has seen, and the replica waits until it has switched too. Once all parts have answered, those that were sent before the
+ * client saw the switch are read again. Internal: it is public for the Redis gateway, which forms its own batches.
+ */
+@Internal
+public final class OneGeneration {
+    /** A replica's wait, and the read. A repetition that fails leaves the first result. */
+    private static final int REPEAT_MS_MAX = 1_500;
+
+    private OneGeneration() {}
+
+    /** Whether the entity is from before a switch that the client has seen. */
+    public static boolean isOutdated(Entity entity) {
+        return entity.origin != null && entity.origin.isOutdated();
+    }
+
+    /** Whether reading the entity again may give its rows after that switch. */
+    public static boolean isWorthRepeating(Entity entity) {
+        return entity.origin != null && entity.origin.isWorthRepeating();
+    }
+
+    /** The view with which to read such entities again. */
+    public static Table forRepeating(Table table) {
+        return table.withTimeoutMs(
+                Math.min(REPEAT_MS_MAX, table.calls().context().options().timeoutMs()));
+    }
+
+    /** Performs {@link Table#getEntities} on one app. */
+    static CompletableFuture<List<Entity>> read(
+            Calls bound, EntityFallback fallback, Routing.Snapshot routing, List<EntityQuery> queries) {
+        long endMs = bound.context().loop().nowMs() + bound.context().options().timeoutMs();
+        return new EntityRead(bound, fallback, queries)
+                .start(routing)
+                .thenCompose(first -> repeat(bound, fallback, routing, queries, first, endMs));
+    }
+
+    /** Each further repetition needs a further switch. */
+    private static CompletableFuture<List<Entity>> repeat(
+            Calls bound,
+            EntityFallback fallback,
+            Routing.Snapshot routing,
+            List<EntityQuery> queries,
+            List<Entity> read,
+            long endMs) {
+        int[] outdated = IntStream.range(0, read.size())
+                .filter(i -> isWorthRepeating(read.get(i)))
+                .toArray();
+        long leftMs = Math.min(REPEAT_MS_MAX, endMs - bound.context().loop().nowMs());
+        if (outdated.length == 0 || leftMs <= 0) {
+            return CompletableFuture.completedFuture(read);
+        }
+        return new EntityRead(
+                        bound.withTimeoutMs((int) leftMs),
+                        fallback,
+                        IntStream.of(outdated).mapToObj(queries::get).toList())
+                .start(routing)
+                .thenCompose(again -> {
+                    List<Entity> entities = new ArrayList<>(read);
+                    for (int i = 0; i < outdated.length; i++) {
+                        entities.set(outdated[i], again.get(i));
+                    }
+                    return repeat(bound, fallback, routing, queries, Collections.unmodifiableList(entities), endMs);
+                })
+                .exceptionally(failure -> read);
+    }
+}
