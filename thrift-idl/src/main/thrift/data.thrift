@@ -114,14 +114,21 @@ struct PreviewLoadResponse {
 // sample_rows is Sluice's own. It returns short runs of live rows that are spread evenly over a partition.
 /** Internal: not part of the Java API, and may change in any release. */
 struct SampleRowsRequest {
-    1: i32 runs;
+    1: i32 runs;                     // 0 asks only for estimatedRows
+}
+
+/** Internal: not part of the Java API, and may change in any release. */
+struct SampleRun {
+    1: list<base.Blob> loaded = [];  // the stored keys of the rows that are as a load left them
+    2: list<base.Blob> written = []; // those of the rows that a client has written
+    3: double weight;                // how many rows of the partition each of them stands for
 }
 
 /** Internal: not part of the Java API, and may change in any release. */
 struct SampleRowsResponse {
-    1: list<base.Blob> loaded = [];  // the stored keys of the rows that are as a load left them
-    2: list<base.Blob> written = []; // those of the rows that a client has written
-    3: bool isComplete;              // the partition has no other live rows
+    1: list<SampleRun> runs = [];    // none is empty
+    2: bool isComplete;              // the partition has no other live rows
+    3: i64 estimatedRows;            // only without runs; 0 proves that no row is live
 }
 
 struct MultiPutRequest {

@@ -113,10 +113,11 @@ public final class ReadComparison {
     public static void assertSample(Table table, byte[] sortKey, Set<String> expected) {
         List<SampleRowsResponse> partitions = IntStream.range(
                         0, table.partitionCount().join())
-                .mapToObj(partition -> LoadTargets.sample(table, partition, 256).join())
+                .mapToObj(partition -> LoadTargets.sample(table, partition, 128).join())
                 .toList();
         List<String> sampled = partitions.stream()
-                .flatMap(reply -> Stream.concat(reply.getLoaded().stream(), reply.getWritten().stream()))
+                .flatMap(reply -> reply.getRuns().stream())
+                .flatMap(run -> Stream.concat(run.getLoaded().stream(), run.getWritten().stream()))
                 .map(key ->
                         new Row(StoredKey.hashKey(key.bytes()), StoredKey.sortKey(key.bytes()), new byte[0], Row.NEVER))
                 .map(row -> keyOf(row, sortKey))

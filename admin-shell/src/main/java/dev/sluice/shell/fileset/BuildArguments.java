@@ -10,6 +10,7 @@ import dev.sluice.bulkload.fileset.BulkLoadInfo;
 import dev.sluice.bulkload.fileset.FileSetLocation;
 import dev.sluice.bulkload.input.InputVersion;
 import dev.sluice.bulkload.input.LakeRows;
+import dev.sluice.bulkload.input.OpenedRows;
 import dev.sluice.bulkload.sst.SstOptions;
 import dev.sluice.bulkload.store.BlockStore;
 import dev.sluice.bulkload.store.IncompleteInputException;
@@ -217,8 +218,13 @@ public final class BuildArguments {
         return new FileSetBuilder(store, location, options.withThreads(Math.min(options.threads(), threadsMax)));
     }
 
-    /** Runs the build, shows its progress and writes the bad-rows file. */
-    public BuildResult build(FileSetBuilder builder, RowSource rows, StopSignal stop, ProgressDisplay line)
+    /**
+     * Runs the build, shows its progress and writes the bad-rows file.
+     *
+     * @param rows the opened input, or a view of it
+     */
+    public BuildResult build(
+            FileSetBuilder builder, RowSource opened, RowSource rows, StopSignal stop, ProgressDisplay line)
             throws BuildException, IOException, StoppedException {
         try (BadRowsFile badRows = BadRowsFile.open(badRowsFile)) {
             BuildResult result = builder.reportingDuplicates(keys -> duplicateKeys = keys)
@@ -228,9 +234,28 @@ public final class BuildArguments {
                             show(line, "record", new SystemClock().nowMs())
                                     .andThen(progress -> recordsRead = progress.rowsRead()),
                             badRows,
-                            this::requireRecords);
+                            records -> {
+                                requireRecords(records);
+                                if (expectsRecords()) {
+                                    OpenedRows.checkCutLines(opened);
+                                }
+                            });
             line.clear();
             return result;
+        } catch (BuildException e) {
+            if (expectedRecords != null
+                    && OpenedRows.isAtCutLine(opened, expectedRecords)
+                    && !e.firstBadRows().isEmpty()) {
+                BadRow last = e.firstBadRows().get(e.firstBadRows().size() - 1);
+                throw new IncompleteInputException(
+                        opened.inputName() + ": ends within the record on line " + opened.line()
+                                + (last.line() == opened.line()
+                                        ? " (" + ControlCharacters.escape(last.reason()) + ")"
+                                        : "")
+                                + ": run again when the export has finished. If it has, correct that record",
+                        e);
+            }
+            throw e;
         }
     }
 

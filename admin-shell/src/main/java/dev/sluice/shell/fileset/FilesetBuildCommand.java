@@ -107,7 +107,7 @@ final class FilesetBuildCommand implements Callable<Integer> {
                     RowSource rows = arguments.open(input, remote, versions::add)) {
                 // The memory that is left for the build depends on the open input.
                 FileSetBuilder builder = input.configure(builder(set, parent));
-                BuildResult result = arguments.build(builder, rows, stop, line);
+                BuildResult result = arguments.build(builder, rows, rows, stop, line);
                 long elapsedMs = Math.max(1, new SystemClock().nowMs() - startMs);
                 report(spec.commandLine().getOut(), set, rows, result, elapsedMs);
                 InterruptibleCommand.warn(err, RowReaders.warnings(rows, result, new SystemClock().wallMs()));

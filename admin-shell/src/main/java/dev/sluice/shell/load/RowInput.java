@@ -11,7 +11,6 @@ import dev.sluice.bulkload.input.OpenedRows;
 import dev.sluice.bulkload.input.RowReaders;
 import dev.sluice.bulkload.input.lake.LakeSnapshot;
 import dev.sluice.bulkload.input.remote.StoreFileSystem;
-import dev.sluice.bulkload.store.IncompleteInputException;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.bulkload.write.FileSetBuilder;
 import dev.sluice.common.time.SystemClock;
@@ -158,9 +157,12 @@ final class RowInput implements LoadInput {
         long startMs = new SystemClock().wallMs();
         Fingerprint streamed = new Fingerprint(List.of());
         FileSetBuilder builder = input.configure(writer.builder(partitionsMin, isChangesOnly, mode));
-        BuildResult result = build(
+        BuildResult result = arguments.build(
                 choosesPartitions ? builder.addingPartitions(BYTES_PER_PARTITION, PARTITIONS_MAX) : builder,
-                isRepeatable() ? rows : new FingerprintedRows(rows, streamed));
+                rows,
+                isRepeatable() ? rows : new FingerprintedRows(rows, streamed),
+                terminal.stop(),
+                terminal.display());
         int partitions = result.manifests().size();
         terminal.say("built " + CountFormat.of(result.rows(), "row") + " in " + CountFormat.of(partitions, "partition")
                 + ", " + DisplayFormats.bytes(result.bytes()) + ", from "
@@ -177,21 +179,6 @@ final class RowInput implements LoadInput {
                 partitions,
                 result.rows(),
                 result.bytes());
-    }
-
-    private BuildResult build(FileSetBuilder builder, RowSource source)
-            throws BuildException, IOException, StoppedException {
-        try {
-            return arguments.build(builder, source, terminal.stop(), terminal.display());
-        } catch (BuildException e) {
-            if (arguments.expectsRecords() && OpenedRows.isAtCutLine(rows)) {
-                throw new IncompleteInputException(
-                        rows.inputName() + ": ends within the record on line " + rows.line()
-                                + ": run again when the export has finished",
-                        e);
-            }
-            throw e;
-        }
     }
 
     @Override

@@ -27,30 +27,32 @@ record TableChange(
     private static final int COLUMNS_NAMED_MAX = 10;
 
     /**
-     * The compared rows that the set has.
+     * The served rows that the set has and lacks, as estimated from a sample.
      *
+     * @param rows in the sample
      * @param missing the stored key of one that it lacks, as text; empty if there is none
      */
-    record Share(long found, long compared, boolean isExact, String missing) {
+    record Share(double found, double lacked, long rows, boolean isExact, String missing) {
         Share plus(Share other) {
             return new Share(
                     found + other.found,
-                    compared + other.compared,
+                    lacked + other.lacked,
+                    rows + other.rows,
                     isExact,
                     missing.isEmpty() ? other.missing : missing);
         }
 
-        boolean isBelow(double percent) {
-            return found * 100.0 < percent * compared;
+        boolean isBelow(int percent) {
+            return percent() < percent;
         }
 
         /** Rounded down, so that 100 means all. */
         long percent() {
-            return found * 100 / compared;
+            return lacked == 0 ? 100 : Math.min(99, (long) (found * 100 / (found + lacked)));
         }
 
         String describe() {
-            return (isExact || found == 0 || found == compared ? "" : "about ") + percent() + " % of the "
+            return (isExact || found == 0 || lacked == 0 ? "" : "about ") + percent() + " % of the "
                     + (isExact ? "previous" : "sampled previous") + " rows";
         }
     }
@@ -110,7 +112,7 @@ record TableChange(
         fields.put("added_columns", addedColumns);
         fields.put("removed_columns", removedColumns);
         fields.put("shared_percent", shared == null ? null : shared.percent());
-        fields.put("compared_rows", shared == null ? 0 : shared.compared);
+        fields.put("compared_rows", shared == null ? 0 : shared.rows);
         return fields;
     }
 }

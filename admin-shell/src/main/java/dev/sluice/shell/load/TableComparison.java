@@ -22,9 +22,12 @@ import dev.sluice.shell.load.TableChange.Share;
 import dev.sluice.wire.bulkload.LoadMode;
 import dev.sluice.wire.bulkload.QueryLoadTargetResponse;
 import dev.sluice.wire.data.SampleRowsResponse;
+import dev.sluice.wire.data.SampleRun;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -81,7 +84,7 @@ final class TableComparison {
             return;
         }
         CompletableFuture<SampleRowsResponse> probe =
-                LoadTargets.sample(table.withTimeoutMs(OPTIONAL_TIMEOUT_MS), 0, 1);
+                LoadTargets.sample(table.withTimeoutMs(OPTIONAL_TIMEOUT_MS), 0, 0);
         try {
             if (settings.minSharedPercent().isPresent()) {
                 var unused = ClientException.await(probe);
@@ -156,6 +159,7 @@ final class TableComparison {
         if (replaces && shared != null) {
             judge(shared);
         }
+        cluster.restartTimeout();
     }
 
     private static @Nullable Long recordsOf(LoadInput.Prepared set, Optional<TableFacts> facts) {
@@ -219,8 +223,7 @@ final class TableComparison {
         } else {
             try {
                 // Without the key ranges that come with row counts, all files of a partition have to be read.
-                return ServedSample.take(
-                        table, set.partitions(), lacksRowCounts(set) ? 1 : ServedSample.PARTITIONS, terminal.stop());
+                return ServedSample.take(table, set.partitions(), lacksRowCounts(set), terminal.stop());
             } catch (ClientException e) {
                 boolean isDenied = e.error() == ErrorCode.ERR_ACL_DENY;
                 skip(
@@ -234,14 +237,20 @@ final class TableComparison {
     /** Null if no row counts. */
     private @Nullable Share share(QueryLoadTargetResponse served, ServedSample sample, LoadInput.Prepared set)
             throws SourceException, IOException, StoppedException {
-        // Clients may have overwritten every loaded row, and the rows of a Pegasus backup look as if they had.
-        Predicate<byte[]> standsForLoaded = served.isHasLoadedRows() && !sample.hasLoadedRows()
-                ? key -> served.getLoadedFields().isEmpty()
-                        || served.getLoadedFields().contains(new String(StoredKey.sortKey(key), StandardCharsets.UTF_8))
-                : key -> false;
         if (sample.partitions().isEmpty()) {
+            if (!sample.isComplete()) {
+                terminal.say("no rows were compared: the sample of the app has only expired or deleted rows");
+            }
             return null;
         }
+        Set<String> fields = new HashSet<>(served.getLoadedFields());
+        Predicate<byte[]> mayBeLoaded =
+                key -> fields.isEmpty() || fields.contains(new String(StoredKey.sortKey(key), StandardCharsets.UTF_8));
+        Predicate<byte[]> standsForLoaded = served.isHasLoadedRows()
+                        && sample.hasOnlyOverwritten(
+                                served.isSetServedRows() ? served.getServedRows() : Long.MAX_VALUE, mayBeLoaded)
+                ? mayBeLoaded
+                : key -> false;
         BulkLoadInfo info = set.source().readInfo();
         List<Map.Entry<Integer, SampleRowsResponse>> partitions =
                 List.copyOf(sample.partitions().entrySet());
@@ -254,9 +263,9 @@ final class TableComparison {
                                 partitions.get(i).getValue(),
                                 standsForLoaded))
                 .stream()
-                .reduce(new Share(0, 0, sample.isComplete(), ""), Share::plus);
-        if (all.compared() == 0) {
-            terminal.say("no rows were compared: the app serves only rows that clients have written");
+                .reduce(new Share(0, 0, 0, sample.isComplete(), ""), Share::plus);
+        if (all.rows() == 0) {
+            terminal.say("no rows were compared: the sample of the app has only rows that clients have written");
             return null;
         }
         return all;
@@ -270,8 +279,10 @@ final class TableComparison {
             Predicate<byte[]> standsForLoaded)
             throws SourceException, IOException, StoppedException {
         List<byte[]> keys = new ArrayList<>();
-        sample.getLoaded().forEach(key -> keys.add(key.bytes()));
-        sample.getWritten().forEach(key -> keys.add(key.bytes()));
+        for (SampleRun run : sample.getRuns()) {
+            run.getLoaded().forEach(key -> keys.add(key.bytes()));
+            run.getWritten().forEach(key -> keys.add(key.bytes()));
+        }
         Set<byte[]> inSet = new RowLookup(
                         set,
                         partition,
@@ -279,18 +290,25 @@ final class TableComparison {
                         writer.runs().temporaryDirectory(writer.run()),
                         terminal.stop())
                 .find(set.readManifest(info, partition), keys);
-        long found = 0;
-        long lacked = 0;
+        double found = 0;
+        double lacked = 0;
+        long rows = 0;
         String example = "";
-        for (int i = 0; i < keys.size(); i++) {
-            byte[] key = keys.get(i);
-            if (inSet.contains(key)) {
-                found++;
-            } else if (i < sample.getLoadedSize() || standsForLoaded.test(key)) {
-                example = lacked++ == 0 ? KeyText.of(key, key.length) : example;
+        Iterator<byte[]> next = keys.iterator();
+        for (SampleRun run : sample.getRuns()) {
+            for (int i = 0; i < run.getLoadedSize() + run.getWrittenSize(); i++) {
+                byte[] key = next.next();
+                if (inSet.contains(key)) {
+                    found += run.getWeight();
+                    rows++;
+                } else if (i < run.getLoadedSize() || standsForLoaded.test(key)) {
+                    example = example.isEmpty() ? KeyText.ofParts(key) : example;
+                    lacked += run.getWeight();
+                    rows++;
+                }
             }
         }
-        return new Share(found, found + lacked, false, example);
+        return new Share(found, lacked, rows, false, example);
     }
 
     private static boolean lacksRowCounts(LoadInput.Prepared set) {

@@ -43,6 +43,7 @@ final class OrdinaryFilesTest {
             a.csv ! 0,name,price/1,Tea,3.50/2,Milk,1.20/         ! --header --hash-key=1
             a.csv ! 1;Tea;3.50/2;Milk;1.20                       ! --columns=id,name,price --hash-key=id
             a.dat ! 1::Tea::3.50/2::`Milk`::1.20/                ! --delimiter=:: --columns=id,name,price --hash-key=1
+            a.txt ! id  |  name  |  price/1  |  `Tea`  |  3.50/2  |  Milk  |  1.20/ ! --delimiter=\\x20|\\x20 --skip-blanks --hash-key=id
             a.txt ! id§name§price/1§Tea§3.50/2§Milk§1.20/        ! --delimiter=§ --hash-key=id
             a.txt ! 1|~|Tea|~|3.50/2|~|Milk|~|1.20/              ! --delimiter=|~| --format=postgres --columns=id,name,price --hash-key=id
             a.csv ! # `a//# 7,b,c/id,name,price/1,Tea,3.50/2,Milk,1.20/ ! --skip-lines=3 --hash-key=1
@@ -62,6 +63,9 @@ final class OrdinaryFilesTest {
             2027-01-03,a/2027-01-04,b/         ! --hash-key=1 ! 1 ! add --header
             u17,a/u203,b/                      ! --hash-key=1 ! 1 ! add --header
             Tea,3.50/Milk,1.20/                ! --hash-key=1 ! 0 ! WARNING.*line 1 was not stored.*--no-header
+            ada@x.org,London/bob@x.org,Paris/  ! --hash-key=1 ! 0 ! WARNING.*line 1 was taken as the header
+            mail,city/bob@x.org,Paris/         ! --hash-key=1 ! 0 ! 1 row in [^\\n]*\\n$
+            0,1/5,a/6,b/                       ! --hash-key=0 ! 0 ! ^[^W]*2 rows in [^\\n]*\\n$
             country,2019/Peru,32.8/            ! --hash-key=1 ! 0 ! 1 row in [^\\n]*\\n$
             2019,name/1,Tea/                   ! --hash-key=name ! 0 ! 1 row in [^\\n]*\\n$
             sku,name/1,Tea/2,Milk/             ! --hash-key=1 --columns=id,title ! 0 ! WARNING.*add --header
@@ -72,11 +76,35 @@ final class OrdinaryFilesTest {
             '# a/# b/#id,name/1,Tea/'            ! --hash-key=id ! 1 ! --skip-lines=3
             x/id,name/1,Tea/2/                 ! --hash-key=id --skip-lines=1 ! 1 ! line 4: 1 column
             id::name/1::Tea/                   ! --hash-key=id ! 1 ! --delimiter='::'
+            {`id`:1,`a`:`b`,`sluice_encoding`:`a\\n%zz=base64`}/ ! --hash-key=id --format=jsonl ! 1 ! names a column
             {`id`:1,`a`:2}/                    ! --hash-key=id --format=jsonl --columns=a ! 1 ! use --fields
             """)
     void noLineIsLostSilently(String text, String options, int exitCode, String message) throws IOException {
         assertThat(build(exitCode, options + " --fields=*", write("a.csv", text)))
                 .containsPattern(message);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '!', textBlock = """
+            a,b,c/1,Tea,3.50/               ! 2,Milk,1.20/       ! --columns=id,name,price
+            a,b,c/1,Tea,3.50/               ! a,b,c/2,Milk,1.20/ ! --columns=id,name,price
+            part 1/1,Tea,3.50/              ! part 2/2,Milk,1.20/ ! --columns=id,name,price
+            x,y,z/id,name,price/1,Tea,3.50/ ! 2,Milk,1.20/       ! --header
+            """)
+    void linesAreSkippedInEachFileButOnlyInTheFirstPiece(String first, String second, String options)
+            throws IOException {
+        build(
+                0,
+                options + " --skip-lines=1 --format=csv --hash-key=id --fields=*",
+                write("xaa", first),
+                write("xab", second));
+        assertThat(rows()).isEqualTo(GOODS);
+    }
+
+    @Test
+    void aNumberSelectsTheSameColumnInEveryFile() throws IOException {
+        assertThat(build(1, "--header --hash-key=1 --value=2", write("a.csv", "id,n/1,a/"), write("b.csv", "2,b/3,c/")))
+                .contains("matches different columns");
     }
 
     @Test
@@ -133,6 +161,9 @@ final class OrdinaryFilesTest {
 
     @Test
     void aTableOfStatementsIsNoDump() throws IOException {
+        for (String header : List.of("start;end;id", "Set ID;Set Name;id", "Use Case;x;id")) {
+            run(0, "build", write("a.csv", header + "/a;b;1/"), "--preview");
+        }
         build(0, "--columns=q,n --hash-key=n --fields=*", write("a.csv", "INSERT INTO a,1/"));
     }
 
@@ -206,7 +237,7 @@ final class OrdinaryFilesTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '!', textBlock = """
-            1,,a,0/           ! * ! 1 ! cannot name a column
+            1,,a,0/           ! * ! 1 ! has no sort key
             ,a,b,0/           ! * ! 1 ! has no hash key
             1,=a,b,0/         ! * ! 1 ! export as Parquet or JSON
             1,a,b,0/          ! c ! 1 ! no row has the field 'c'

@@ -166,6 +166,8 @@ final class ChangingInputTest extends LoadCommandFixture {
             a.csv     ! hash_key,value/a,1/b/c,3/   ! replace ! 1
             a.csv     ! id,value/a,1/b,2/c,3/       ! replace ! 1
             a.csv     ! hash_key,value/a,1/b        ! replace ! 5
+            a.csv     ! hash_key,value/a,1/b,2/c,3,4 ! replace ! 1
+            a.csv     ! hash_key,value/a,1/b,2/c,3/(3 rows) ! replace ! 1
             a.csv     ! hash_key,value/a,"1         ! replace ! 5
             a.csv     ! hash_key,value/             ! replace ! 5
             a.csv     ! hash_k                      ! replace ! 5
@@ -173,6 +175,7 @@ final class ChangingInputTest extends LoadCommandFixture {
             a.jsonl   ! {"hash_key":1,"value":1}/{"ha ! replace ! 5
             a.jsonl   ! {"hash_key":1,"value":1}/{]/ ! replace ! 1
             a.json    ! [{"hash_key":1,"value":1},/ ! replace ! 5
+            a.parquet ! a,b/                        ! replace ! 1
             a.parquet ! PAR1                        ! replace ! 5
             """)
     void aCountTellsAnUnfinishedExportFromABadOne(String name, String text, String mode, int exitCode)
@@ -196,6 +199,17 @@ final class ChangingInputTest extends LoadCommandFixture {
         run.join().exits(5);
         load(arguments).exits(0);
         assertRows("mon", 1);
+        Files.writeString(file, "hash_key,value\nbad\n");
+        load(file.toString(), "--expect-records=1", "--max-errors=1").exits(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'hash_key,value/a,1/b', csv, 5", "'a\t1/b\t2', postgres, 5", "'hash_key,value/a,1/b,2', csv, 0"})
+    void aCountDoesNotVouchForALastLineWithoutItsEnd(String text, String format, int exitCode) throws IOException {
+        Path file = Files.writeString(directory.resolve("a.txt"), text.replace('/', '\n'));
+        Run run = load(with(REPLACE, file.toString(), "--format=" + format, "--expect-records=2", "--max-errors=1"));
+        assertThat(run.exits(exitCode).err())
+                .contains(exitCode == 0 ? "line 3 has no line end" : "ends within this record");
     }
 
     @Test

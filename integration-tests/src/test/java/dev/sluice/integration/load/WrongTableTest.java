@@ -36,7 +36,7 @@ final class WrongTableTest extends LoadCommandFixture {
         assertThat(rejected.json().path("shared_percent").asInt(-1)).isZero();
         assertThat(client.table(app).exists(bytes("000042"), bytes("city")).join())
                 .isTrue();
-        assertThat(replace(wrong).exits(0).warnings()).contains("only 0 %", "--min-shared");
+        assertThat(replace(wrong).exits(0).warnings()).contains("only 0 %", "' with the field 'city'", "--min-shared");
     }
 
     /** The first rows of a partition are the oldest entities, and must not stand for all. */
@@ -90,6 +90,19 @@ final class WrongTableTest extends LoadCommandFixture {
     }
 
     @Test
+    void aFewLoadedRowsAmongManyOfClientsAreNotTakenForOverwritten() throws IOException {
+        String file = table("%d", "city", 0, 1);
+        replace(file).exits(0);
+        client.table(app)
+                .batch(
+                        IntStream.range(1, 9_000).boxed().toList(),
+                        id -> client.table(app).put(bytes("" + id), bytes("city"), bytes("mine")),
+                        200)
+                .join();
+        replace(file, CHECKED).exits(0);
+    }
+
+    @Test
     void expiredRowsAreNeitherServedNorKept() throws IOException {
         replace(expiring(0, 70)).exits(0);
         replace(table("%d", "city", 70, 100), "--min-shared=100").exits(0);
@@ -102,6 +115,18 @@ final class WrongTableTest extends LoadCommandFixture {
         load(rows, "--mode=replace", "--partitions=32").exits(0);
         load(write("hash_key,sort_key,value\nonly,A,1\nonly,B,1\n"), "--mode=replace", CHECKED)
                 .exits(3);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"4, big, 20", "4, k, 80", "32, big, 20", "32, k, 80"})
+    void aLargeHashKeyCountsWithAllItsRows(int partitions, String changed, int percent) throws IOException {
+        String rows = IntStream.range(0, 50_000)
+                .mapToObj(i -> i < 40_000 ? "big," + i + ",v\n" : "k" + i + ",s,v\n")
+                .collect(Collectors.joining("", "hash_key,sort_key,value\n", ""));
+        load(write(rows), "--mode=replace", "--partitions=" + partitions).exits(0);
+        Run run = load(write(rows.replace("\n" + changed, "\nx")), "--mode=replace", "--dry-run")
+                .exits(0);
+        assertThat(run.json().path("shared_percent").asInt()).isBetween(percent - 5, percent + 5);
     }
 
     @ParameterizedTest

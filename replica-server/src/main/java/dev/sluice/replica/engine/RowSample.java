@@ -2,9 +2,12 @@ package dev.sluice.replica.engine;
 
 import static dev.sluice.replica.engine.EngineSnapshot.RangeCursor.copy;
 
+import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.data.ValueFormat;
+import dev.sluice.replica.engine.EngineSnapshot.RangeCursor;
 import dev.sluice.wire.Blob;
 import dev.sluice.wire.data.SampleRowsResponse;
+import dev.sluice.wire.data.SampleRun;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -14,168 +17,207 @@ import java.util.Map;
 import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Picks short runs of rows, one from each equal part of a partition, at a cost that does not depend on its size. The first rows would not
- * do: they have the shortest keys, and often the oldest entities. Equal rows give equal samples. Used once.
+ * Picks a few rows from each equal part of a partition, at a cost that does not depend on its size. The first rows would not do: they have
+ * the shortest keys, and often the oldest entities. Equal rows give equal samples. Used once.
+ *
+ * <p>A large partition is divided by its bytes, which the files' indexes tell. A run measures the rows per byte of its block, so that small
+ * rows count as much as large ones.
  */
 public final class RowSample {
-    private static final int RUN_ROWS = 8;
-    private static final int RUNS_MAX = 256;
+    private static final int RUN_ROWS = 16;
+    private static final int RUNS_MAX = 128;
+
+    /** Rows with longer keys make shorter runs. */
+    private static final int RUN_KEY_BYTES_MAX = 16 << 10;
 
     /** A smaller partition is scanned, because its few blocks give no fine positions. */
     private static final int SCANNED_ROWS_MAX = 10_000;
 
     private static final long SCANNED_BYTES_MAX = 8 << 20;
 
-    /** A block may always start at an entity's first field, so a run starts up to this many rows later. */
-    private static final int SKIPPED_ROWS_MAX = 256;
+    /** A run picks among at least a block and this many rows, because a block may always end after the same field. */
+    private static final int WINDOW_ROWS_MIN = 64;
 
-    private static final long SKIPPED_BYTES_MAX = 64 << 10;
-    private static final int RUN_KEY_BYTES_MAX = 4096;
-
-    /** Positions are searched to within this fraction of a part. */
-    private static final int STEPS_PER_PART = 8;
-
+    private static final int WINDOW_ROWS_MAX = 4096;
+    private static final long WINDOW_BYTES_MAX = 1 << 20;
+    private static final int ROWS_BETWEEN_MEASUREMENTS = 16;
     private static final int SEARCHED_KEY_BYTES_MAX = 1024;
-
-    private static final byte[] ZEROS = new byte[16];
 
     /** No hash key has this length. */
     private static final byte[] END = {(byte) 0xff, (byte) 0xff};
 
+    private final EngineReader engine;
     private final ValueFormat format;
     private final int expiryNow;
     private final Random random;
+    private final LongConsumer memory;
     private final Map<ByteBuffer, Long> offsets = new HashMap<>();
+    private final SampleRowsResponse reply = new SampleRowsResponse();
     private long deletedRows;
 
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    private record LiveRow(byte[] key, boolean isLoaded) {}
+    private record StoredRow(byte[] key, boolean isLive, boolean isLoaded) {}
 
-    /** Rows that have expired at {@code expiryNow} (seconds since 2016) are omitted. */
-    public RowSample(ValueFormat format, int expiryNow, int partition) {
+    /**
+     * Prepares the sample of one partition.
+     *
+     * @param expiryNow rows that have expired by this time, in seconds since 2016, are omitted
+     * @param memory gets the size of each key before the key is added to the result
+     */
+    public RowSample(EngineReader engine, ValueFormat format, int expiryNow, int partition, LongConsumer memory) {
+        this.engine = engine;
         this.format = format;
         this.expiryNow = expiryNow;
         this.random = new Random(new SplittableRandom(partition).nextLong());
+        this.memory = memory;
     }
 
-    /** Reports the size of each key to {@code memory} before it adds the key to the result. */
-    public SampleRowsResponse take(EngineReader engine, int wantedRuns, LongConsumer memory) {
-        int runs = Math.max(1, Math.min(RUNS_MAX, wantedRuns));
-        List<LiveRow> sample = new ArrayList<>();
-        SampleRowsResponse reply = new SampleRowsResponse();
+    public SampleRowsResponse take(int wantedRuns) {
+        int runs = Math.min(RUNS_MAX, wantedRuns);
+        long estimate = engine.estimatedRows();
+        if (runs <= 0 && estimate > 0) {
+            return reply.setEstimatedRows(estimate);
+        }
         try (EngineSnapshot snapshot = engine.snapshot()) {
-            List<LiveRow> all = engine.estimatedRows() <= SCANNED_ROWS_MAX ? scan(snapshot) : null;
-            if (all == null) {
-                readRuns(engine, snapshot, runs, sample);
-            } else {
-                pickRuns(all, runs, sample);
-                reply.setIsComplete(sample.size() == all.size());
+            List<StoredRow> all = estimate <= SCANNED_ROWS_MAX ? scan(snapshot) : null;
+            if (runs <= 0) {
+                // Each delete lowers the estimate, even if its key has no row.
+                return reply.setEstimatedRows(all == null ? 1 : all.size());
             }
+            if (all == null) {
+                readRuns(snapshot, runs);
+                return reply;
+            }
+            for (int run = 0; run < runs; run++) {
+                List<StoredRow> part = all.subList(all.size() * run / runs, all.size() * (run + 1) / runs);
+                Picks picks = new Picks();
+                part.forEach(row -> picks.offer(() -> row));
+                picks.addRun(part.size());
+            }
+            return reply.setIsComplete(reply.getRuns().stream().allMatch(run -> run.getWeight() == 1));
         }
-        sample.sort((one, other) -> Arrays.compareUnsigned(one.key, other.key));
-        for (LiveRow row : sample) {
-            memory.accept(row.key.length);
-            (row.isLoaded ? reply.getLoaded() : reply.getWritten()).add(Blob.of(row.key));
-        }
-        return reply;
     }
 
-    /** Null if the partition turns out to be large. */
-    private @Nullable List<LiveRow> scan(EngineSnapshot snapshot) {
-        List<LiveRow> all = new ArrayList<>();
-        long rows = 0;
+    /** Returns the live rows; null if the partition turns out to be large. */
+    private @Nullable List<StoredRow> scan(EngineSnapshot snapshot) {
+        List<StoredRow> all = new ArrayList<>();
         long bytes = 0;
-        try (EngineSnapshot.RangeCursor cursor =
-                snapshot.rangeCursor(format, 0, (key, entries) -> (deletedRows += entries) > SCANNED_ROWS_MAX)) {
+        try (RangeCursor cursor = snapshot.rangeCursor(format, 0, (key, entries) -> {
+            deletedRows += entries;
+            return deletedRows > SCANNED_ROWS_MAX;
+        })) {
             for (boolean hasRow = cursor.seek(new byte[0], END); hasRow; hasRow = cursor.next()) {
-                bytes += cursor.key().limit() + cursor.value().limit();
-                if (++rows > SCANNED_ROWS_MAX || bytes > SCANNED_BYTES_MAX) {
+                bytes += cursor.key().limit() + (long) cursor.value().limit();
+                if (all.size() == SCANNED_ROWS_MAX || bytes > SCANNED_BYTES_MAX) {
                     return null;
                 }
-                addIfLive(cursor, all);
+                all.add(rowAt(cursor));
             }
         }
+        all.removeIf(row -> !row.isLive);
         return deletedRows > SCANNED_ROWS_MAX ? null : all;
     }
 
-    private void pickRuns(List<LiveRow> all, int runs, List<LiveRow> sample) {
-        for (int run = 0; run < runs; run++) {
-            List<LiveRow> part = all.subList(all.size() * run / runs, all.size() * (run + 1) / runs);
-            int start = part.isEmpty() ? 0 : random.nextInt(part.size());
-            for (int i = 0, bytes = 0; i < Math.min(RUN_ROWS, part.size()) && bytes < RUN_KEY_BYTES_MAX; i++) {
-                LiveRow row = part.get((start + i) % part.size());
-                sample.add(row);
-                bytes += row.key.length;
-            }
-        }
-    }
-
     /** A run among deleted or expired rows finds nothing, because the next live rows would otherwise stand for all of them. */
-    private void readRuns(EngineReader engine, EngineSnapshot snapshot, int runs, List<LiveRow> sample) {
-        long partBytes = bytesBefore(engine, END) / runs;
-        try (EngineSnapshot.RangeCursor cursor = snapshot.rangeCursor(format, 0, (key, entries) -> true)) {
+    private void readRuns(EngineSnapshot snapshot, int runs) {
+        double partBytes = (double) bytesBefore(END) / runs;
+        try (RangeCursor cursor = snapshot.rangeCursor(format, 0, (key, entries) -> true)) {
             for (int run = 0; run < runs; run++) {
-                byte[] start =
-                        keyAt(engine, (long) ((run + random.nextDouble()) * partBytes), partBytes / STEPS_PER_PART);
-                boolean hasRow = cursor.seek(start, END);
-                long skippedBytes = 0;
-                for (int left = random.nextInt(SKIPPED_ROWS_MAX);
-                        hasRow && left > 0 && skippedBytes < SKIPPED_BYTES_MAX;
-                        left--) {
-                    skippedBytes += cursor.value().limit();
+                boolean hasRow = seekBlock((long) ((run + random.nextDouble()) * partBytes), cursor);
+                long start = hasRow ? engine.estimatedBytesBefore(copy(cursor.key())) : 0;
+                long bytes = 0;
+                Picks picks = new Picks();
+                while (hasRow && picks.offered < WINDOW_ROWS_MAX && bytes < WINDOW_BYTES_MAX) {
+                    picks.offer(() -> rowAt(cursor));
                     hasRow = cursor.next();
+                    if (!hasRow || picks.offered % ROWS_BETWEEN_MEASUREMENTS == 0) {
+                        bytes = engine.estimatedBytesBefore(hasRow ? copy(cursor.key()) : END) - start;
+                        hasRow &= bytes <= 0 || picks.offered < WINDOW_ROWS_MIN;
+                    }
                 }
-                for (int i = 0, bytes = 0; hasRow && i < RUN_ROWS && bytes < RUN_KEY_BYTES_MAX; i++) {
-                    bytes += cursor.key().limit();
-                    addIfLive(cursor, sample);
-                    hasRow = cursor.next();
-                }
+                picks.addRun(bytes > 0 ? partBytes * picks.offered / bytes : picks.offered);
             }
         }
     }
 
-    /** Searches the greatest key that has at most {@code offset} bytes before it, byte by byte. This reads only the files' indexes. */
-    private byte[] keyAt(EngineReader engine, long offset, long tolerance) {
+    /** Moves to the first row of the block that has the byte at an offset. */
+    private boolean seekBlock(long offset, RangeCursor cursor) {
+        long start = bytesBefore(lastKeyAt(offset, cursor));
+        // The index ends a block with its last key, or with one between the blocks.
+        return cursor.seek(start == 0 ? new byte[0] : lastKeyAt(start - 1, cursor), END)
+                && (bytesBefore(copy(cursor.key())) >= start || cursor.next());
+    }
+
+    /** Searches the greatest key that has at most {@code offset} bytes before it, byte by byte. */
+    private byte[] lastKeyAt(long offset, RangeCursor cursor) {
         byte[] key = new byte[0];
-        long before = 0;
-        long after = bytesBefore(engine, END);
-        // Once the key has reached the end of a block, further bytes no longer narrow the range.
-        while (after - before > tolerance && key.length < SEARCHED_KEY_BYTES_MAX && !isBlockEnd(key)) {
+        while (key.length < SEARCHED_KEY_BYTES_MAX && bytesBefore(Arrays.copyOf(key, key.length + 1)) <= offset) {
             key = Arrays.copyOf(key, key.length + 1);
             for (int bit = 0x80; bit > 0; bit >>= 1) {
                 byte[] probe = key.clone();
                 probe[key.length - 1] |= (byte) bit;
-                long found = bytesBefore(engine, probe);
-                if (found <= offset) {
-                    key = probe;
-                    before = found;
-                } else {
-                    after = found;
-                }
+                key = bytesBefore(probe) <= offset ? probe : key;
+            }
+            // Past the end of that key, the search appends the same byte forever.
+            byte last = key[key.length - 1];
+            if (key.length > 1 && (last == 0 || last == -1) && !hasRowWithPrefix(key, cursor)) {
+                break;
             }
         }
         return key;
     }
 
-    /** The search then only appends zero bytes. A longer run of them than a padded number has is no part of a key. */
-    private static boolean isBlockEnd(byte[] key) {
-        return key.length >= ZEROS.length
-                && Arrays.equals(key, key.length - ZEROS.length, key.length, ZEROS, 0, ZEROS.length);
+    private static boolean hasRowWithPrefix(byte[] prefix, RangeCursor cursor) {
+        return Arrays.compareUnsigned(prefix, END) < 0 && cursor.seek(prefix, StoredKey.after(prefix));
     }
 
-    private long bytesBefore(EngineReader engine, byte[] key) {
+    private long bytesBefore(byte[] key) {
         return offsets.computeIfAbsent(ByteBuffer.wrap(key), any -> engine.estimatedBytesBefore(key));
     }
 
-    private void addIfLive(EngineSnapshot.RangeCursor cursor, List<LiveRow> rows) {
+    private StoredRow rowAt(RangeCursor cursor) {
         ByteBuffer stored = cursor.value();
         byte[] header = new byte[Math.min(stored.limit(), format.headerBytes())];
         stored.get(0, header);
-        if (format.isValid(header) && !format.hasExpired(header, expiryNow)) {
-            rows.add(new LiveRow(copy(cursor.key()), format.timetag(header) == 0));
+        boolean isLive = format.isValid(header) && !format.hasExpired(header, expiryNow);
+        return new StoredRow(copy(cursor.key()), isLive, isLive && format.timetag(header) == 0);
+    }
+
+    /** A reservoir, which holds each offered row with the same probability. */
+    private final class Picks {
+        private final List<StoredRow> rows = new ArrayList<>();
+        private int offered;
+
+        void offer(Supplier<StoredRow> row) {
+            int place = random.nextInt(++offered);
+            if (rows.size() < RUN_ROWS) {
+                rows.add(row.get());
+            } else if (place < RUN_ROWS) {
+                rows.set(place, row.get());
+            }
+        }
+
+        /** Adds the live rows as a run that, with the others, stands for that many. */
+        void addRun(double allRows) {
+            while (rows.size() > 1
+                    && rows.stream().mapToLong(row -> row.key.length).sum() > RUN_KEY_BYTES_MAX) {
+                rows.remove(random.nextInt(rows.size()));
+            }
+            SampleRun run = new SampleRun().setWeight(allRows / Math.max(1, rows.size()));
+            rows.sort((one, other) -> Arrays.compareUnsigned(one.key, other.key));
+            for (StoredRow row : rows) {
+                if (row.isLive) {
+                    memory.accept(row.key.length);
+                    (row.isLoaded ? run.getLoaded() : run.getWritten()).add(Blob.of(row.key));
+                }
+            }
+            if (run.getLoadedSize() + run.getWrittenSize() > 0) {
+                reply.addToRuns(run);
+            }
         }
     }
 }

@@ -273,10 +273,12 @@ final class ReadHandlers {
                 DataRpcs.SAMPLE_ROWS,
                 (request, rules, partition) -> true,
                 (replica, rows, rules, request, memory) -> new RowSample(
+                                replica.rows(),
                                 rules.values().format(),
                                 StoredValue.expiryNow(clock.wallMs()),
-                                replica.gpid().partitionIndex())
-                        .take(replica.rows(), request.getRuns(), memory::reserveRow),
+                                replica.gpid().partitionIndex(),
+                                memory::reserveRow)
+                        .take(request.getRuns()),
                 reply -> 0,
                 false);
         onEntities(handlers);

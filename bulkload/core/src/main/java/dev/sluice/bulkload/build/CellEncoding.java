@@ -68,7 +68,7 @@ public enum CellEncoding {
         }
 
         private static String urlDecoded(String name) {
-            return name.matches(".*%(?!\\p{XDigit}{2}).*") ? name : URLDecoder.decode(name, StandardCharsets.UTF_8);
+            return name.matches("(?s).*%(?!\\p{XDigit}{2}).*") ? name : URLDecoder.decode(name, StandardCharsets.UTF_8);
         }
 
         /** Returns the original bytes of a cell. */

@@ -1,5 +1,7 @@
 package dev.sluice.bulkload.rows;
 
+import dev.sluice.common.data.StoredKey;
+import dev.sluice.common.text.ControlCharacters;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 
@@ -8,6 +10,16 @@ public final class KeyText {
     private static final int BYTES_SHOWN_MAX = 64;
 
     private KeyText() {}
+
+    /** Quotes the hash key and the sort key of a valid key, unless they are long or no text. */
+    public static String ofParts(byte[] key) {
+        String hashKey = new String(StoredKey.hashKey(key), StandardCharsets.UTF_8);
+        String sortKey = new String(StoredKey.sortKey(key), StandardCharsets.UTF_8);
+        String text = "the key '" + hashKey + "'" + (sortKey.isEmpty() ? "" : " with the field '" + sortKey + "'");
+        return key.length > 2 * BYTES_SHOWN_MAX || text.contains("\ufffd") || ControlCharacters.occurIn(text)
+                ? of(key, key.length)
+                : text;
+    }
 
     /** Returns the key in hex, truncated if long, followed by its printable characters. */
     public static String of(byte[] key, int length) {

@@ -115,7 +115,9 @@ final class EntityTable {
                 || name.length > NAME_BYTES_MAX
                 || !Utf8.isPlainText(name)
                 || RESERVED.contains(new String(name, UTF_8))) {
-            throw notATable(row, "has a sort key that cannot name a column");
+            throw notATable(
+                    row,
+                    name.length == 0 ? "has no sort key to name a column" : "has a sort key that cannot name a column");
         }
         if (!isWritableName.test(new String(name, UTF_8))) {
             throw new IOException(
@@ -125,8 +127,8 @@ final class EntityTable {
     }
 
     private static IOException notATable(ExportedRow row, String problem) {
-        byte[] key = StoredKey.of(row.hashKey(), row.sortKey());
-        return new IOException("the row with " + KeyText.of(key, key.length) + " " + problem + REMEDY);
+        return new IOException(
+                "the row of " + KeyText.ofParts(StoredKey.of(row.hashKey(), row.sortKey())) + " " + problem + REMEDY);
     }
 
     /** Ends the survey. The listed fields come first, and the others follow in the order of their names. */

@@ -38,6 +38,7 @@ record FirstFileLayout(
     static @Nullable FirstFileLayout of(Path file, Optional<RowFormat> format, ReadContext context) throws IOException {
         ReadOptions options = context.options();
         try (InputBytes text = InputBytes.open(file, options.encoding())) {
+            text.skipFirstLines(context.text().skippedLines());
             RowFormat found = format.isPresent() ? format.get() : RowReaders.formatOfContent(text);
             if (found == RowFormat.JSON_LINES) {
                 return new FirstFileLayout(null, 0, List.of(), 0, false);

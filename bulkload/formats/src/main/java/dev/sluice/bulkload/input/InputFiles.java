@@ -105,6 +105,7 @@ final class InputFiles implements BlockSource {
     private StopSignal stop = new StopSignal();
     private long bytesOfEarlierFiles;
     private long rowsOfArgument;
+    private long records;
     private @Nullable String firstBadRowOfArgument;
     private @Nullable RowSource current;
     private @Nullable BlockReading blockReading;
@@ -227,6 +228,11 @@ final class InputFiles implements BlockSource {
         expiry = new ExpiryParser(ttlSeconds);
     }
 
+    /** Those read so far, including the bad ones. */
+    long records() {
+        return records;
+    }
+
     Optional<LakeSnapshot> snapshot() {
         return Optional.ofNullable(table).map(SnapshotFiles::snapshot);
     }
@@ -270,6 +276,7 @@ final class InputFiles implements BlockSource {
                     description = description();
                 }
                 rowsOfArgument++;
+                records++;
                 keys.addHashKey(row.hashKey(), 0, row.hashKey().length);
                 keys.addColumn(row.sortKey(), 0, row.sortKey().length);
                 return row;
@@ -297,6 +304,7 @@ final class InputFiles implements BlockSource {
         if (block != null && block.rows() > 0) {
             description = description();
             rowsOfArgument += block.rows();
+            records += block.rows();
             keys.addAll(block);
             if (textAhead != null) {
                 textAhead.distributeMemory();
@@ -545,6 +553,8 @@ final class InputFiles implements BlockSource {
         try {
             return source.next();
         } catch (BadRowException e) {
+            records++;
+            findings.onMalformedRecord();
             if (firstBadRowOfArgument == null) {
                 firstBadRowOfArgument = e.getMessage() + " (in " + inputName() + ")";
             }
@@ -558,12 +568,14 @@ final class InputFiles implements BlockSource {
         }
         if (rowsOfArgument == 0 && !mayBeEmpty) {
             findings.requireExpectedFields(expiry);
-            throw new IncompleteInputException(
-                    (ended.given().equals(RowReaders.STANDARD_INPUT) ? ended.name() : ended.given())
-                            + ": has no readable records"
-                            + (firstBadRowOfArgument == null
-                                    ? "; use --allow-empty to accept empty input"
-                                    : ", only bad records, starting with " + firstBadRowOfArgument));
+            String problem = (ended.given().equals(RowReaders.STANDARD_INPUT) ? ended.name() : ended.given())
+                    + ": has no readable records"
+                    + (firstBadRowOfArgument == null
+                            ? "; use --allow-empty to accept empty input"
+                            : ", only bad records, starting with " + firstBadRowOfArgument);
+            throw firstBadRowOfArgument == null || findings.isAtCutLine()
+                    ? new IncompleteInputException(problem)
+                    : new IOException(problem);
         }
         rowsOfArgument = 0;
         firstBadRowOfArgument = null;
@@ -593,7 +605,6 @@ final class InputFiles implements BlockSource {
     /** A look at a stream would consume it. Lines to skip show that each file has its own start. */
     private boolean mayBeSplitPart(Path file) throws IOException {
         return !InputVersion.isStream(file)
-                && textOptions.skippedLines() == 0
                 && !RowReaders.hasFormatInName(file)
                 && !format.equals(Optional.of(RowFormat.PARQUET))
                 && !isParquet(file);

@@ -6,6 +6,7 @@ import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.bulkload.input.column.TextOptions;
 import dev.sluice.bulkload.input.text.InputBytes;
 import dev.sluice.bulkload.store.FileFaults;
+import dev.sluice.bulkload.store.IncompleteInputException;
 import dev.sluice.common.Internal;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -45,9 +46,15 @@ public final class OpenedRows {
         return ((InputFiles) rows).findings().hasCutLine();
     }
 
-    /** Whether the line that was read last lacks its end. */
-    public static boolean isAtCutLine(RowSource rows) {
-        return ((InputFiles) rows).findings().isAtCutLine();
+    /** Throws or warns if the last record of a file may have lost its end. */
+    public static void checkCutLines(RowSource rows) throws IncompleteInputException {
+        ((InputFiles) rows).findings().checkCutLines();
+    }
+
+    /** Whether the line that was read last lacks its end, and is one of that many first records. */
+    public static boolean isAtCutLine(RowSource rows, long records) {
+        InputFiles files = (InputFiles) rows;
+        return files.findings().isAtCutLine() && files.records() <= records;
     }
 
     /** Throws if a file has the signature of a format that cannot be read. A stream is left alone. */

@@ -54,7 +54,7 @@ final class SplitFileDetector {
         FirstFileLayout first = null;
         for (int i = 0; i < files.size(); i++) {
             Path file = files.get(i);
-            if (first == null || isStandalone(file, files.get(i - 1), first)) {
+            if (first == null || isStandalone(file, files.get(0), files.get(i - 1), first)) {
                 groups.add(new ArrayList<>());
                 try {
                     first = files.size() == 1
@@ -73,7 +73,7 @@ final class SplitFileDetector {
         return groups;
     }
 
-    private boolean isStandalone(Path file, Path before, FirstFileLayout first) throws IOException {
+    private boolean isStandalone(Path file, Path start, Path before, FirstFileLayout first) throws IOException {
         if (Files.size(file) == 0) {
             return true;
         }
@@ -92,6 +92,11 @@ final class SplitFileDetector {
                     .filter(line -> !line.isBlank())
                     .limit(TITLE_ROWS_MAX)
                     .toList();
+            if (!first.hasHeader() && textOptions.skippedLines() > 0 && !isPacked && !head.isEmpty()) {
+                // Only a piece begins with a record, unless that line is a header that each file repeats.
+                return endsWithRow(before, first)
+                        && (!first.beginsRow(head.get(0)) || head.get(0).equals(firstLine(start)));
+            }
             if (!first.hasHeader()) {
                 return isPacked || (!head.isEmpty() && first.beginsRow(head.get(0)) && endsWithRow(before, first));
             }
@@ -106,6 +111,12 @@ final class SplitFileDetector {
                     + ", or pass a directory that holds the parts of one file");
         }
         return false;
+    }
+
+    private String firstLine(Path file) throws IOException {
+        try (InputBytes text = InputBytes.open(file, options.encoding())) {
+            return new String(text.head(EDGE_BYTES), UTF_8).lines().findFirst().orElse("");
+        }
     }
 
     private boolean endsWithRow(Path file, FirstFileLayout first) throws IOException {

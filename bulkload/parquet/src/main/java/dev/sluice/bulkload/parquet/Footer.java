@@ -37,7 +37,12 @@ record Footer(SchemaNode schema, List<RowGroup> rowGroups, long rowCount, Map<St
             throw new IOException("is encrypted, which is not supported; write the file without encryption");
         }
         if (!magic.equals(MAGIC)) {
-            throw new IncompleteInputException("is not a Parquet file, or is truncated");
+            byte[] start = new byte[(int) Math.min(fileBytes, MAGIC.length())];
+            FileRange.read(file, 0, start, 0, start.length);
+            String problem = "is not a Parquet file, or is truncated";
+            throw MAGIC.startsWith(new String(start, ISO_8859_1))
+                    ? new IncompleteInputException(problem)
+                    : new IOException(problem);
         }
         int length = ByteBuffer.wrap(tail).order(ByteOrder.LITTLE_ENDIAN).getInt();
         long end = fileBytes - TAIL_BYTES;

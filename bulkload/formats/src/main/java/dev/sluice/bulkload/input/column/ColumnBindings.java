@@ -82,7 +82,15 @@ public final class ColumnBindings {
             List<String> similar = header.stream()
                     .filter(column -> ColumnName.isSimilar(column, name))
                     .toList();
-            if (similar.contains(name) || (!similar.isEmpty() && isLenient(name))) {
+            if (ColumnIndexes.isNumber(name)) {
+                // A number is a name in a file that has it in its header, and a position in the others.
+                int position = Integer.parseInt(name) - 1;
+                if (position >= 0
+                        && position < header.size()
+                        && !header.get(position).equals(name)) {
+                    bind(name, header.contains(name) ? name : "the column at position " + name, true);
+                }
+            } else if (similar.contains(name) || (!similar.isEmpty() && isLenient(name))) {
                 String column = similar.contains(name) ? name : similar.get(0);
                 boolean isRespelled =
                         defaults.contains(name) || column.equalsIgnoreCase(bound.getOrDefault(name, column));

@@ -3,6 +3,7 @@ package dev.sluice.bulkload.input.column;
 import dev.sluice.bulkload.build.Columns;
 import dev.sluice.bulkload.build.RecordEncoder;
 import dev.sluice.bulkload.build.SurprisingKeys;
+import dev.sluice.bulkload.store.IncompleteInputException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -24,7 +25,8 @@ public final class InputFindings {
     private final ColumnBindings bindings;
     private final SurprisingKeys keys = new SurprisingKeys();
     private volatile boolean hasFileWithoutSchema;
-    private boolean hasCutLine;
+    private String cutLine = "";
+    private String malformedCutLine = "";
     private boolean isAtCutLine;
 
     public InputFindings(Columns columns) {
@@ -76,10 +78,19 @@ public final class InputFindings {
         return columns.fields().isEmpty() ? Optional.empty() : Optional.of(Set.copyOf(fieldNames));
     }
 
-    /** Reports that the current file ends within a line, whose record may have lost its end. */
-    public void onCutLine() {
-        hasCutLine = true;
+    /**
+     * Reports that the current file ends within a line, whose record may have lost its end.
+     *
+     * @param place the file and the line
+     */
+    public void onCutLine(String place) {
+        cutLine = place;
         isAtCutLine = true;
+    }
+
+    /** Reports that the record read last cannot have been written like this. */
+    public void onMalformedRecord() {
+        malformedCutLine = isAtCutLine ? cutLine : malformedCutLine;
     }
 
     public void onNextFile() {
@@ -88,7 +99,21 @@ public final class InputFindings {
 
     /** Whether any file has ended within a line. */
     public boolean hasCutLine() {
-        return hasCutLine;
+        return !cutLine.isEmpty();
+    }
+
+    /** A count of records includes one that has lost its end. This throws if that is likely, and warns if it is possible. */
+    public void checkCutLines() throws IncompleteInputException {
+        if (!malformedCutLine.isEmpty()) {
+            throw new IncompleteInputException(
+                    malformedCutLine + ": the input ends within this record: run again when the export has finished");
+        }
+        if (hasCutLine()) {
+            warn(
+                    "cut",
+                    cutLine
+                            + " has no line end, so --expect-records cannot show that its last value is whole: end the file with a line end");
+        }
     }
 
     /** Whether the line that was read last lacks its end. */

@@ -310,8 +310,12 @@ public final class DelimitedRows implements BlockSource, InputSample.Source {
             requireOneRow(reader, known);
             throw e;
         } finally {
-            if (reader.isCutOff()) {
-                context.findings().onCutLine();
+            if (reader.isCutOff() && reader.fieldCount() <= known.columnCount()) {
+                context.findings().onCutLine(in.name() + ": line " + reader.line());
+                if (format == RowFormat.POSTGRES || format == RowFormat.MYSQL) {
+                    // These databases end every line.
+                    context.findings().onMalformedRecord();
+                }
             }
         }
         requireOneRow(reader, known);

@@ -2,8 +2,11 @@ package dev.sluice.bulkload.input.delimited;
 
 import dev.sluice.bulkload.input.column.ColumnIndexes;
 import dev.sluice.bulkload.input.column.ColumnName;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
@@ -34,6 +37,21 @@ record FirstLines(SampleRow first, List<SampleRow> below) {
                 .filter(this::hasFormOfValues)
                 .mapToObj(this::describe)
                 .findFirst();
+    }
+
+    /** Whether some column shows that the first line is no record: most of its values have one shape, and none has that of the first. */
+    boolean differsFromRecords() {
+        return below.isEmpty()
+                || IntStream.range(0, first.fields().size()).anyMatch(column -> {
+                    Map<String, Long> shapes = below.stream()
+                            .collect(Collectors.groupingBy(row -> shape(row.field(column)), Collectors.counting()));
+                    return !shapes.containsKey(shape(first.field(column)))
+                            && 2 * Collections.max(shapes.values()) > below.size();
+                });
+    }
+
+    private static String shape(String text) {
+        return text.replaceAll("\\p{Ll}+", "a").replaceAll("\\p{Lu}+", "A").replaceAll("[0-9]+", "0");
     }
 
     /** Whether a supposed record has a word where all others have a number. */

@@ -82,13 +82,19 @@ final class TableAmbiguityChecks {
         }
         return lines.findValueLikeRecord()
                 .map(weak -> line + " was not stored, but " + weak)
-                .orElse("");
+                .orElse(
+                        lines.differsFromRecords()
+                                ? ""
+                                : line
+                                        + " was taken as the header, and not stored: confirm that with --header, or store it with --no-header");
     }
 
     /** Whether the key's name identifies this row as the header. */
     private boolean isNamed(SampleRow header) {
         return Stream.concat(Stream.of(keyName()), options.columns().hashKeyParts().stream())
-                .filter(key -> !ColumnIndexes.isNumber(key))
+                .filter(key -> !ColumnIndexes.isNumber(key)
+                        || Integer.parseInt(key) == 0
+                        || Integer.parseInt(key) > header.fields().size())
                 .anyMatch(key -> header.names().stream().anyMatch(column -> ColumnName.isSimilar(column, key)));
     }
 

@@ -292,7 +292,7 @@ public final class JsonRows implements BlockSource, InputSample.Source {
     /** An object that parses is whole, even without a line end. */
     private BadRowException noteIfCut(BadRowException malformed) {
         if (hasLines && lines.isCutOff()) {
-            context.findings().onCutLine();
+            context.findings().onCutLine(inputName() + ": line " + line());
         }
         return malformed;
     }

@@ -469,6 +469,9 @@ public final class RecordReader implements AutoCloseable {
     private int endOfQuotedField(int before) throws IOException, BadRowException {
         int next = in.next();
         while (next == ' ' && skipsBlanks) {
+            if (takeDelimiter(next)) {
+                return delimiter;
+            }
             take(next);
             next = in.next();
         }

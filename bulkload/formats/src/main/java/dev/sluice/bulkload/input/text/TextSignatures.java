@@ -31,7 +31,7 @@ final class TextSignatures {
                 .findFirst()
                 .orElse("");
         if (line.matches(
-                "(?i)(SET \\S+( ?=| .*;)|(CREATE|DROP) (TABLE|DATABASE|SCHEMA) |INSERT INTO |USE \\S+$|PRAGMA \\w+=|(BEGIN|START)( TRANSACTION)?;|\\\\restrict ).*")) {
+                "SET \\S+( ?=.*| \\S+);|USE \\S+;|(BEGIN|START)( TRANSACTION)?;|\\\\restrict .*|(?i:(CREATE|DROP) (TABLE|DATABASE|SCHEMA) |INSERT INTO |PRAGMA \\w+=).*")) {
             return Optional.of(
                     "is an SQL dump: restore it in its database, and export the table as CSV, for example with"
                             + " psql's \\copy TABLE TO 'table.csv' CSV HEADER, or MySQL's SELECT … INTO OUTFILE");
