@@ -655,6 +655,7 @@ struct LoadPrefetchRequest {
     4: list<string> allowedSets = [];
     5: list<PartitionPrefetch> partitions = [];
     6: bool isWithdrawn;
+    7: optional i64 replicaBytesMax; // for the files of each replica; unset without a quota
 }
 
 struct PartitionPrefetch {

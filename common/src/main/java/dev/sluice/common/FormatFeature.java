@@ -127,6 +127,8 @@ public enum FormatFeature {
     LOAD_INPUTS(15),
     /** Primaries return a sample of their rows, with which {@code sluice load} compares its input. */
     ROW_SAMPLES(15),
+    /** Replicas keep a prefetch within the room that the quota of its app leaves. */
+    PREFETCH_LIMITS(15),
     ;
 
     private final int since;

@@ -234,8 +234,9 @@ class LauncherTest {
     @Test
     void onlyShortCommandsLackTheOptimizingCompiler() throws Exception {
         Files.write(home.resolve("a.csv"), new byte[3 << 20]);
-        Files.write(home.resolve("a.parquet"), new byte[3 << 20]);
-        for (String command : List.of("ls", "shell -c ls", "load a.csv --root lib")) {
+        Files.write(home.resolve("a.parquet"), new byte[22 << 20]);
+        Files.write(home.resolve("b.parquet"), new byte[20 << 20]);
+        for (String command : List.of("ls", "shell -c ls", "load a.csv --root lib", "load b.parquet")) {
             assertThat(run(command, Map.of())).as(command).contains("compiler 'C1'");
         }
         for (String command : List.of(

@@ -32,24 +32,31 @@ final class Backfill {
     private final RealisticTable data;
     private final int entities;
     private final byte[] field;
+    private final byte[] value;
     private final SplittableRandom seeds = new SplittableRandom(1);
     private final BitSet written = new BitSet();
     private final AtomicLong longestNanos = new AtomicLong();
 
-    private Backfill(int port, RealisticTable data, int entities, byte[] field) {
+    private Backfill(int port, RealisticTable data, int entities, byte[] field, byte[] value) {
         this.port = port;
         this.data = data;
         this.entities = entities;
         this.field = field;
+        this.value = value;
     }
 
     /** Adds a field. Four in five of the entities are not in the table. */
     static Backfill ofNewField(int port, RealisticTable data) {
-        return new Backfill(port, data, 5 * data.count(), "seen".getBytes(US_ASCII));
+        return new Backfill(port, data, 5 * data.count(), "seen".getBytes(US_ASCII), VALUE);
+    }
+
+    /** The same with a value of one byte. */
+    static Backfill ofNewFlag(int port, RealisticTable data) {
+        return new Backfill(port, data, 5 * data.count(), "seen".getBytes(US_ASCII), new byte[] {'1'});
     }
 
     static Backfill ofLoadedField(int port, RealisticTable data) {
-        return new Backfill(port, data, data.count(), data.fields().get(2));
+        return new Backfill(port, data, data.count(), data.fields().get(2), VALUE);
     }
 
     /** Writes while the condition accepts the number of writes so far, and returns that number. A failed write throws. */
@@ -92,7 +99,7 @@ final class Backfill {
                     }
                 }
                 for (int i = 0; i < values.size(); i++) {
-                    if (!Arrays.equals(values.get(i).get(), VALUE)) {
+                    if (!Arrays.equals(values.get(i).get(), value)) {
                         throw new IllegalStateException("the write to entity " + sample[from + i] + " is lost");
                     }
                 }
@@ -104,7 +111,7 @@ final class Backfill {
         List<Response<Long>> replies = new ArrayList<>();
         long start = System.nanoTime();
         try (Pipeline pipeline = jedis.pipelined()) {
-            Arrays.stream(batch).forEach(entity -> replies.add(pipeline.hset(data.key(PREFIX, entity), field, VALUE)));
+            Arrays.stream(batch).forEach(entity -> replies.add(pipeline.hset(data.key(PREFIX, entity), field, value)));
         }
         longestNanos.accumulateAndGet(System.nanoTime() - start, Math::max);
         replies.forEach(Response::get); // throws an error reply

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
@@ -54,6 +55,16 @@ final class BaselineComparison {
                 (tools, name, classPath) -> LargeCluster.start(tools, name, 1, 1, classPath, YOUNG_HEAP));
     }
 
+    interface Comparison {
+        void run(LargeCluster ours, LargeCluster theirs) throws IOException, StoppedException;
+    }
+
+    /** Gives both sides one server with these options. */
+    static void run(Workbench bench, @Nullable Path jars, Map<String, String> options, Comparison comparison)
+            throws IOException, StoppedException {
+        run(bench, jars, comparison, (tools, name, classPath) -> LargeCluster.start(tools, name, classPath, options));
+    }
+
     static void killedJob(Workbench bench, RealisticTable data, @Nullable Path jars)
             throws IOException, StoppedException {
         run(
@@ -89,18 +100,25 @@ final class BaselineComparison {
     private static void run(
             Workbench bench, RealisticTable data, @Nullable Path jars, Measurement measurement, Starter starter)
             throws IOException, StoppedException {
+        run(bench, jars, (ours, theirs) -> measurement.run(new BaselineComparison(bench, ours, theirs), data), starter);
+    }
+
+    private static void run(Workbench bench, @Nullable Path jars, Comparison comparison, Starter starter)
+            throws IOException, StoppedException {
+        // A package and a checkout have the S3 plugin in different places.
         try (LargeCluster ours = starter.start(bench, "cluster", OneboxProcesses.OUR_CLASSES);
                 LargeCluster theirs = jars == null
                         ? starter.start(bench, "baseline", OneboxProcesses.OUR_CLASSES)
                         : starter.start(
                                 withLauncherOf(jars.toAbsolutePath(), bench),
                                 "baseline",
-                                jars.toAbsolutePath() + "/*")) {
-            measurement.run(new BaselineComparison(bench, ours, theirs), data);
+                                "%1$s/*:%1$s/../plugins/s3/*:%1$s/../../../bulkload/s3/target/plugin/*"
+                                        .formatted(jars.toAbsolutePath()))) {
+            comparison.run(ours, theirs);
         }
     }
 
-    private static Workbench withLauncherOf(Path jars, Workbench bench) {
+    static Workbench withLauncherOf(Path jars, Workbench bench) {
         Path launcher = Stream.iterate(jars, Objects::nonNull, Path::getParent)
                 .map(home -> home.resolve("bin/sluice"))
                 .filter(Files::isExecutable)

@@ -36,6 +36,9 @@ import picocli.CommandLine.Spec;
             "loading: the p99 of single reads during a replace, against --baseline.",
             "backfill: the CPU time of pipelined writes against Kvrocks, with the same rows and memory.",
             "saturated: a replace that keeps the writes of a backfill, on one server, and on three with a fifth of the table.",
+            "rollback: a rollback during a backfill of one-byte values, on one server with 32 partitions, against --baseline.",
+            "prefetch: the wait after the build, if an S3 server sends 0.5 MB/s on each connection, against --baseline.",
+            "stages: how evenly each stage of a build would spread over 64 CPUs, alone or beside --baseline.",
             "replicas: batches, idle CPU and disk use, and peak memory against the sizing advice, with a fifth of the table in"
                     + " 512 replicas. If ulimit -n is too low for one server, several share the replicas, and the idle cost is their sum.",
             "growth: a load, a changes-only night, an app checkpoint, a restore and a rebuilt server, once with a fifth of the"
@@ -114,6 +117,9 @@ public final class LargeBenchmark implements Callable<Integer> {
         LOADING,
         BACKFILL,
         SATURATED,
+        ROLLBACK,
+        PREFETCH,
+        STAGES,
         REPLICAS,
         GROWTH,
         SPACE,
@@ -136,6 +142,9 @@ public final class LargeBenchmark implements Callable<Integer> {
                         LOADING,
                         BACKFILL,
                         SATURATED,
+                        ROLLBACK,
+                        PREFETCH,
+                        STAGES,
                         SPACE,
                         NIGHT,
                         MONTH,
@@ -170,11 +179,14 @@ public final class LargeBenchmark implements Callable<Integer> {
                                 Part.COMPACTED,
                                 Part.SINGLE,
                                 Part.LOADING,
+                                Part.ROLLBACK,
+                                Part.PREFETCH,
+                                Part.STAGES,
                                 Part.PRODUCTION,
                                 Part.KILLED))) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "--baseline: also add baseline, compacted, single, loading, production or killed to --parts");
+                    "--baseline: also add baseline, compacted, single, loading, rollback, prefetch, stages, production or killed to --parts");
         }
         long free = Files.createDirectories(parent).toFile().getUsableSpace();
         if (free < DISK_BYTES_PER_BYTE * size.bytes()) {
@@ -210,6 +222,9 @@ public final class LargeBenchmark implements Callable<Integer> {
                     SaturatedLoad.run(bench, whole, 1);
                     SaturatedLoad.run(bench, fifth, 3);
                 }
+                case ROLLBACK -> SaturatedLoad.compareRollbacks(bench, whole, baseline);
+                case PREFETCH -> SlowDownloads.run(bench, whole, baseline);
+                case STAGES -> BuildStages.run(bench, whole, baseline);
                 case SPACE -> SizedWeek.run(bench, whole);
                 case REPLICAS -> new ManyReplicas(bench, fifth).run();
                 case NIGHT -> NightlyCosts.nights(bench, whole, NightlyCosts.MEASURED_NIGHT);

@@ -93,6 +93,14 @@ final class LargeCluster implements AutoCloseable {
         return start(new LargeCluster(bench, layout, copies, null, jvmOptions), classPath);
     }
 
+    /** Starts a single replica server. All servers get the options. */
+    static LargeCluster start(Workbench bench, String name, String classPath, Map<String, String> options)
+            throws IOException, StoppedException {
+        OneboxLayout layout =
+                OneboxLayout.onFreePorts(bench.directory().resolve(name), 1, 1).with(options);
+        return start(new LargeCluster(bench, layout, 1, null), classPath);
+    }
+
     /** Starts one replica server per copy, with the production guide's settings and a small cache, and creates the guide's app. */
     static LargeCluster startProduction(
             Workbench bench, String name, int copies, String classPath, String... jvmOptions)

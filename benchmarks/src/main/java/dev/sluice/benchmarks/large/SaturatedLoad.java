@@ -5,12 +5,21 @@ import dev.sluice.bulkload.work.StoppedException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 
-/** A replace that keeps the writes of a {@link Backfill}, which saturates the machine. */
+/** A replace or a rollback that keeps the writes of a {@link Backfill}, which saturates the machine. */
 final class SaturatedLoad {
     private static final long HEAD_START_MS = 15_000;
+
+    private static final long KEPT_WRITES = 200_000;
+
+    /** The writers stop after this long, so that every rollback ends. */
+    private static final long WRITING_MS_MAX = 120_000;
 
     private SaturatedLoad() {}
 
@@ -48,6 +57,50 @@ final class SaturatedLoad {
                     quietSeconds,
                     backfill.takeLongestWaitMs(),
                     waitBeforeMs);
+        }
+    }
+
+    static void compareRollbacks(Workbench bench, RealisticTable data, @Nullable Path jars)
+            throws IOException, StoppedException {
+        Path export = bench.export(data);
+        BaselineComparison.run(bench, jars, Map.of("redis_gateway.allow_writes", "true"), (ours, theirs) -> {
+            double own = rollBack(ours, export, data);
+            double other = rollBack(theirs, export, data);
+            bench.report(
+                    own / other,
+                    "rollback during writes of one byte ÷ baseline (%.1f s and %.1f s; writes end after %d s)",
+                    own,
+                    other,
+                    WRITING_MS_MAX / 1000);
+        });
+    }
+
+    private static double rollBack(LargeCluster cluster, Path export, RealisticTable data)
+            throws IOException, StoppedException {
+        for (String key : List.of("--key=old-{id}", "--hash-key=id")) {
+            cluster.load(
+                    export,
+                    Entities.APP,
+                    key,
+                    "--fields=*",
+                    "--partitions=32",
+                    "--force",
+                    "--as-of=" + Instant.now(),
+                    "--root=" + export.resolveSibling("sets"));
+        }
+        Backfill backfill = Backfill.ofNewFlag(cluster.startGateway(), data);
+        backfill.writeWhile(count -> count < KEPT_WRITES);
+        CompletableFuture<Boolean> end =
+                new CompletableFuture<Boolean>().completeOnTimeout(true, WRITING_MS_MAX, TimeUnit.MILLISECONDS);
+        CompletableFuture<Long> writes =
+                CompletableFuture.supplyAsync(() -> backfill.writeWhile(count -> !end.isDone()));
+        try {
+            return cluster.shell("rollback_bulk_load --app " + Entities.APP + " --keep-writes --watch")
+                    .seconds();
+        } finally {
+            end.complete(true);
+            writes.join();
+            backfill.verify();
         }
     }
 

@@ -53,6 +53,14 @@ public final class ThreadTimes {
                         Long.parseLong(fields[USER]) + Long.parseLong(fields[SYSTEM])));
     }
 
+    /** Returns the CPU time that the threads have used since an earlier result; that of a new instance gives a copy. */
+    public ThreadTimes since(ThreadTimes earlier) {
+        ThreadTimes used = new ThreadTimes();
+        latest.forEach((id, now) -> used.latest.put(
+                id, new Sample(now.pool, now.ticks - earlier.latest.getOrDefault(id, new Sample("", 0)).ticks)));
+        return used;
+    }
+
     /** The ids of the threads whose names start with the prefix. */
     public Stream<String> ids(String prefix) {
         return latest.entrySet().stream()

@@ -68,6 +68,18 @@ final class PrefetchTest extends LoadCommandFixture {
     }
 
     @Test
+    void anAppWithAQuotaPrefetchesOnlyWhatFits() throws Exception {
+        shell(0, "set_app_envs --app " + app + " limits.quota_bytes 3000000");
+        double before = downloadedBytes();
+        load(largeExport(), "--mode=replace").exits(4);
+        assertThat(downloadedBytes()).isEqualTo(before);
+        shell(0, "set_app_envs --app " + app + " limits.quota_bytes 30000000");
+        loadAfterPrefetch(() -> {}, "--mode=replace", "--hash-key=1", "--header")
+                .exits(0);
+        assertLoaded();
+    }
+
+    @Test
     void aRejectedLoadLeavesNoFiles() throws Exception {
         load(export("old", 10 * ROWS), "--mode=replace").exits(0);
         loadAfterPrefetch(() -> {}, "--mode=replace").exits(3);

@@ -143,8 +143,6 @@ class TwoTeamsTest {
             assertThat(cluster.fail("carl", app, load)).contains("of its quota", "needs " + bytes + " more");
             cluster.awaitNoLoad(app);
         }
-        assertThatThrownBy(() -> new LoadTargets(cluster.client("carl").admin()).prefetch(hint(store)))
-                .hasMessageContaining("quota");
         run("olga", "set_app_envs limits.quota_bytes " + 5 * bytes / 2);
         run("carl", load(store));
 

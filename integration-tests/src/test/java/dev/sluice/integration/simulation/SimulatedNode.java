@@ -167,6 +167,10 @@ final class SimulatedNode {
         return mount;
     }
 
+    long worldMs() {
+        return cluster.world().nowMs();
+    }
+
     Machine machine() {
         return machine;
     }

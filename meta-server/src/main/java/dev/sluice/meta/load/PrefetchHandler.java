@@ -33,6 +33,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
@@ -59,10 +60,13 @@ public record PrefetchHandler(MetaLeader leader, LoadDriver driver, LoadOptions 
         CompletableFuture<PrefetchBulkLoadResponse> answer;
         try {
             App app = requireApp(request);
-            if (AppLimits.quotaBytes(app.envs()).isPresent() && !request.isIsWithdrawn()) {
+            if (AppLimits.quotaBytes(app.envs()).isPresent()
+                    && !request.isIsWithdrawn()
+                    && !FormatFeature.PREFETCH_LIMITS.isIn(leader.state().format())) {
                 throw new Refusal(
                         ErrorCode.ERR_OPERATION_DISABLED,
-                        "an app with a quota downloads nothing until the size of the set is known");
+                        "prefetching for an app with a quota needs format version "
+                                + FormatFeature.PREFETCH_LIMITS.since());
             }
             FileSetLocation set = FileSetLocation.parse(request.getRootPath(), request.getClusterName(), app.name());
             answer = request.getManifests().isEmpty() || request.isIsWithdrawn()
@@ -173,15 +177,20 @@ public record PrefetchHandler(MetaLeader leader, LoadDriver driver, LoadOptions 
                                 .setManifest(manifest == null ? null : manifest.toJson()));
             }
         }
-        byNode.forEach((node, partitions) -> send(
-                node,
-                new LoadPrefetchRequest(
-                        app.id(),
-                        app.partitionCount(),
-                        request.getProvider(),
-                        allowedSets,
-                        partitions,
-                        request.isIsWithdrawn())));
+        OptionalLong quota = AppLimits.quotaBytes(app.envs());
+        long usedBytes = driver.nodes().sizeOf(app.id()).getQuotaBytes();
+        byNode.forEach((node, partitions) -> {
+            LoadPrefetchRequest hint = new LoadPrefetchRequest(
+                    app.id(),
+                    app.partitionCount(),
+                    request.getProvider(),
+                    allowedSets,
+                    partitions,
+                    request.isIsWithdrawn());
+            quota.ifPresent(bytes -> hint.setReplicaBytesMax(
+                    Math.max(0, bytes - usedBytes) / app.maxReplicaCount() / app.partitionCount()));
+            send(node, hint);
+        });
         return reply(ErrorCode.ERR_OK, "");
     }
 

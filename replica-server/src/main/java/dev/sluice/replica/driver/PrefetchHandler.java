@@ -56,6 +56,7 @@ public final class PrefetchHandler {
                         : List.of(),
                 partition.isVerifiesMd5(),
                 partition.isVerifiesRows(),
+                request.isSetReplicaBytesMax() ? request.getReplicaBytesMax() : Long.MAX_VALUE,
                 request.isIsWithdrawn());
     }
 }

@@ -26,17 +26,19 @@ import dev.sluice.replica.driver.LoadTarget;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Downloads and verifies the hinted files of one set for a replica, one file per download slot. A failure only skips the file: its load
- * tries again, and reports the cause. Confined to the replica's event loop.
+ * Downloads and verifies the hinted files of one set for a replica. Like a load, it downloads several files in each slot, and
+ * checks their rows without one. A failure only skips the file: its load tries again, and reports the cause. Confined to the replica's event loop.
  */
 final class Prefetch {
     private static final Logger LOG = LoggerFactory.getLogger(Prefetch.class);
@@ -55,7 +57,9 @@ final class Prefetch {
     private final Set<SstFileName> hinted = new HashSet<>();
     private final Deque<Job> waiting = new ArrayDeque<>();
     private boolean isBusy;
-    private CompletableFuture<?> ended = CompletableFuture.completedFuture(true);
+    private long bytes;
+    private CompletableFuture<?> downloaded = CompletableFuture.completedFuture(true);
+    private CompletableFuture<?> verified = CompletableFuture.completedFuture(true);
 
     private record Job(PrefetchHint hint, SstFile file) {}
 
@@ -74,19 +78,29 @@ final class Prefetch {
 
     void add(PrefetchHint hint) {
         for (SstFile file : hint.files()) {
-            if (file.hasChecksum() && hinted.size() < FILES_MAX && hinted.add(file.name())) {
+            long withFile = bytes + Math.min(file.size(), Long.MAX_VALUE - bytes);
+            if (file.hasChecksum()
+                    && hinted.size() < FILES_MAX
+                    && withFile <= hint.bytesMax()
+                    && hinted.add(file.name())) {
+                bytes = withFile;
                 waiting.add(new Job(hint.withoutFiles(), file));
             }
         }
         requestSlot();
     }
 
+    /** The size of the files that it has or will download. */
+    long bytes() {
+        return bytes;
+    }
+
     /** Stops downloading for good. The result completes, on any thread, once nothing writes the files. */
     CompletableFuture<PrefetchedFiles> stop() {
         stop.stop();
         waiting.clear();
-        slot.releaseAfter(ended);
-        return ended.thenApply(nothing -> files);
+        slot.releaseAfter(downloaded);
+        return CompletableFuture.allOf(downloaded, verified).thenApply(nothing -> files);
     }
 
     /** Stops, and deletes the files in the background. */
@@ -109,42 +123,68 @@ final class Prefetch {
         }
         isBusy = true;
         StopSignal jobStop = new StopSignal();
-        slot.request(PRIORITY, () -> start(waiting.remove(), jobStop), jobStop::stop, () -> {});
+        slot.request(PRIORITY, () -> start(jobStop), jobStop::stop, () -> {});
     }
 
-    private void start(Job job, StopSignal jobStop) {
+    private void start(StopSignal jobStop) {
         StopSignal.Registration registration = stop.onStop(jobStop::stop);
         SlotGate gate = node.paced(slot.ticket(), node.newPacer(jobStop));
-        CompletableFuture<Boolean> abandoned = new CompletableFuture<>();
-        ended = CompletableFuture.completedFuture(job)
-                .thenComposeAsync(
-                        next -> download(next, jobStop, gate, () -> abandoned.complete(false)), node::executeFetch)
-                .applyToEither(abandoned, isComplete -> isComplete)
-                .thenCompose(isComplete -> isComplete && job.hint.verifiesMd5() && job.hint.verifiesRows()
-                        ? CompletableFuture.runAsync(() -> verifyRows(job, jobStop), node.workers(PRIORITY))
-                        : CompletableFuture.completedFuture(null))
-                .whenComplete((nothing, failure) -> {
+        List<Job> jobs = Stream.generate(waiting::remove)
+                .limit(Math.min(waiting.size(), node.downloader().filesPerReplica()))
+                .toList();
+        long allBytes = jobs.stream().mapToLong(job -> job.file.size()).sum();
+        List<CompletableFuture<Boolean>> downloads = new ArrayList<>();
+        for (Job job : jobs) {
+            CompletableFuture<Boolean> abandoned = new CompletableFuture<>();
+            downloads.add(CompletableFuture.completedFuture(job)
+                    .thenComposeAsync(
+                            next -> download(next, allBytes, jobStop, gate, () -> abandoned.complete(false)),
+                            node::executeFetch)
+                    .applyToEither(abandoned, isComplete -> isComplete)
+                    .exceptionally(failure -> logFailure(job, failure)));
+        }
+        downloaded = CompletableFuture.allOf(downloads.toArray(CompletableFuture<?>[]::new))
+                .thenRun(() -> {
                     reservations().releaseBelow(files.directory());
                     registration.close();
-                    target.loop().execute(() -> onEnded(job, jobStop.isStopped() && !stop.isStopped()));
-                })
-                .exceptionally(failure -> {
-                    LOG.error("{}: the prefetch of {} failed", target.gpid(), job.file.name(), failure);
-                    return null;
+                    target.loop().execute(() -> onDownloaded(jobs, downloads, jobStop.isStopped()));
                 });
     }
 
-    private void onEnded(Job job, boolean hasYielded) {
-        if (hasYielded) {
-            waiting.addFirst(job);
+    private void onDownloaded(List<Job> jobs, List<CompletableFuture<Boolean>> downloads, boolean hasYielded) {
+        for (int i = 0; i < jobs.size() && !stop.isStopped(); i++) {
+            Job job = jobs.get(i);
+            boolean isComplete = downloads.get(i).join();
+            if (!isComplete && hasYielded) {
+                waiting.addFirst(job);
+            } else if (isComplete && job.hint.verifiesMd5() && job.hint.verifiesRows()) {
+                verified = verified.thenCompose(any -> verifyInTurn(job));
+            }
         }
         isBusy = false;
         slot.release();
         requestSlot();
     }
 
+    /** A stop does not wait for a worker to become free. */
+    private CompletableFuture<Boolean> verifyInTurn(Job job) {
+        CompletableFuture<Boolean> turn = new CompletableFuture<>();
+        StopSignal.Registration registration = stop.onStop(() -> turn.complete(false));
+        CompletableFuture<Boolean> done = turn.thenApply(hasWorker -> hasWorker && verifyRows(job))
+                .exceptionally(failure -> logFailure(job, failure))
+                .whenComplete((any, failure) -> registration.close());
+        node.workers(PRIORITY).execute(() -> turn.complete(true));
+        return done;
+    }
+
+    private boolean logFailure(Job job, Throwable failure) {
+        LOG.error("{}: the prefetch of {} failed", target.gpid(), job.file.name(), failure);
+        return false;
+    }
+
     /** Runs on a pool. The result is true if the file is complete. */
-    private CompletableFuture<Boolean> download(Job job, StopSignal jobStop, SlotGate gate, Runnable onAbandoned) {
+    private CompletableFuture<Boolean> download(
+            Job job, long slotBytes, StopSignal jobStop, SlotGate gate, Runnable onAbandoned) {
         SstFile file = job.file;
         BlockStore store;
         try {
@@ -153,7 +193,7 @@ final class Prefetch {
                     node.downloader().storeCalls().begin(job.hint.partitionPath(), jobStop, onAbandoned);
             calls.requireCapacity();
             store = calls.call(() -> node.stores().require(job.hint.provider()));
-            if (node.downloader().links(store) || !node.downloader().hasRoom(files.directory(), file.size())) {
+            if (node.downloader().links(store) || !node.downloader().hasRoom(files.directory(), slotBytes)) {
                 return CompletableFuture.completedFuture(false);
             }
         } catch (StoppedException e) {
@@ -190,7 +230,7 @@ final class Prefetch {
     }
 
     /** Runs on a pool. */
-    private void verifyRows(Job job, StopSignal jobStop) {
+    private boolean verifyRows(Job job) {
         VerifyRequest request = new VerifyRequest(
                 new Manifest(List.of(job.file)),
                 file -> files.directoryOf(file).file(file.name()),
@@ -200,13 +240,15 @@ final class Prefetch {
                 false,
                 node.clock().wallMs());
         try {
-            node.verifier().verify(request, node.newPacer(jobStop).signal(), progress -> slot.onProgress());
+            node.verifier().verify(request, node.newPacer(stop).signal(), progress -> {});
             files.record(job.file, Checked.ROWS);
+            return true;
         } catch (SourceException e) {
             logSkipped(job.file, e);
         } catch (StoppedException e) {
             LOG.debug("{}: stopped verifying the prefetched file {}", target.gpid(), job.file.name());
         }
+        return false;
     }
 
     private void logSkipped(SstFile file, Exception cause) {

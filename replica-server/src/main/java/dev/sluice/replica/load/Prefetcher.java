@@ -44,7 +44,7 @@ final class Prefetcher {
         if (current == null || !isFor(hint.provider(), hint.partitionPath())) {
             return;
         }
-        if (hint.isWithdrawn()) {
+        if (hint.isWithdrawn() || current.prefetch.bytes() > hint.bytesMax()) {
             discard();
         } else {
             current.prefetch.add(hint);

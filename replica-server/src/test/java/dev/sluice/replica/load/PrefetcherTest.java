@@ -77,6 +77,8 @@ final class PrefetcherTest {
     private SstFile first;
     private SstFile second;
     private long sequence;
+    private long bytesMax = Long.MAX_VALUE;
+    private int filesPerSlot = 1;
 
     @BeforeEach
     void start() throws IOException {
@@ -130,7 +132,7 @@ final class PrefetcherTest {
     @Test
     void theLoadRunsTheChecksThatThePrefetchLeftToAnotherMember() throws IOException {
         SstFile wrongMd5 = new SstFile(first.name(), first.size(), second.md5(), first.facts());
-        send(new PrefetchHint("memory", SET, 1, List.of(), List.of(wrongMd5), false, false, false));
+        send(new PrefetchHint("memory", SET, 1, List.of(), List.of(wrongMd5), false, false, bytesMax, false));
         assertThat(prefetched()).hasSize(1);
         assertThat(load(wrongMd5).getMessage()).contains("expected md5 " + second.md5());
     }
@@ -159,6 +161,30 @@ final class PrefetcherTest {
         hint(SET, first, second);
         assertThat(prefetched()).map(Path::getFileName).containsExactly(Path.of("1.sst"));
         assertThat(load(first, second).getPhase()).isEqualTo(MemberPhase.STAGED);
+    }
+
+    @Test
+    void aPrefetchStaysWithinTheRoomThatItsQuotaLeaves() {
+        bytesMax = first.size() + second.size() - 1;
+        hint(SET, first, second);
+        assertThat(prefetched()).map(Path::getFileName).containsExactly(Path.of("1.sst"));
+        bytesMax = first.size() - 1;
+        hint(SET);
+        assertThat(prefetched()).isEmpty();
+        assertThat(load(first, second).getPhase()).isEqualTo(MemberPhase.STAGED);
+    }
+
+    @Test
+    void oneSlotDownloadsAsManyFilesAsForALoad() {
+        filesPerSlot = 2;
+        open(Map.of("replication.max_concurrent_bulk_load_downloading_count", "1"));
+        replica.onPrefetchHint(
+                new PrefetchHint("memory", SET, 1, List.of(), List.of(first, second), true, true, bytesMax, false));
+        try (var next = node.slots().acquire(7, "next", Prefetch.PRIORITY, () -> {})) {
+            time.advance(1);
+            assertThat(next.isGranted()).isTrue();
+            assertThat(prefetched()).hasSize(2);
+        }
     }
 
     @Test
@@ -263,7 +289,8 @@ final class PrefetcherTest {
     @Test
     void aPrefetchYieldsToALoadAndResumes() {
         open(Map.of("replication.max_concurrent_bulk_load_downloading_count", "1"));
-        replica.onPrefetchHint(new PrefetchHint("memory", SET, 1, List.of(), List.of(first), true, true, false));
+        replica.onPrefetchHint(
+                new PrefetchHint("memory", SET, 1, List.of(), List.of(first), true, true, bytesMax, false));
         try (var other = node.slots().acquire(7, "other", 0, () -> {})) {
             time.advance(1);
             assertThat(other.isGranted()).isTrue();
@@ -302,7 +329,7 @@ final class PrefetcherTest {
                         new NodeThrottle(config, time),
                         FaultPoints.none(),
                         directory.resolve("loads-at-work")),
-                new DownloadOptions(1 << 20, 1, 1, 0, DownloadOptions.DEFAULTS.reserveBytes(), false, 0),
+                new DownloadOptions(1 << 20, 1, filesPerSlot, 0, DownloadOptions.DEFAULTS.reserveBytes(), false, 0),
                 time::execute,
                 time::execute,
                 Runnable::run,
@@ -331,11 +358,11 @@ final class PrefetcherTest {
     }
 
     private void hint(String set, SstFile... finished) {
-        send(new PrefetchHint("memory", set, 1, List.of(), List.of(finished), true, true, false));
+        send(new PrefetchHint("memory", set, 1, List.of(), List.of(finished), true, true, bytesMax, false));
     }
 
     private void withdraw(String set) {
-        send(new PrefetchHint("memory", set, 1, List.of(), List.of(), true, true, true));
+        send(new PrefetchHint("memory", set, 1, List.of(), List.of(), true, true, bytesMax, true));
     }
 
     private void send(PrefetchHint hint) {

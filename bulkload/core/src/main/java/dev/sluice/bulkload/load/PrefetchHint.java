@@ -11,6 +11,7 @@ import java.util.List;
  * @param files empty if the hint only renews the earlier ones
  * @param verifiesMd5 false if another member does, so that the CRC32C suffices
  * @param verifiesRows whether this member is expected to run the full checks for the group
+ * @param bytesMax for all files of this replica: its part of what the app's quota leaves
  * @param isWithdrawn no load of the set is to be expected any more
  */
 public record PrefetchHint(
@@ -21,6 +22,7 @@ public record PrefetchHint(
         List<SstFile> files,
         boolean verifiesMd5,
         boolean verifiesRows,
+        long bytesMax,
         boolean isWithdrawn) {
     /** A replica deletes its prefetched files this long after the last hint, unless their load has started. */
     public static final long EXPIRY_MS = 30_000;
@@ -38,6 +40,7 @@ public record PrefetchHint(
                 List.of(),
                 verifiesMd5,
                 verifiesRows,
+                bytesMax,
                 isWithdrawn);
     }
 

@@ -3,11 +3,13 @@ package dev.sluice.bulkload.table;
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdCompressCtx;
 import com.github.luben.zstd.ZstdDecompressCtx;
+import java.lang.ref.Cleaner;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Reuses native Zstandard contexts, which are too expensive to create for each block. An empty dictionary means none. */
 final class ZstdContexts {
@@ -24,6 +26,8 @@ final class ZstdContexts {
     private static final boolean HAS_MATCH_SETTINGS = Arrays.stream(ZstdCompressCtx.class.getMethods())
             .anyMatch(method -> method.getName().equals("setMinMatch"));
 
+    private static final Cleaner ENDED_THREADS = Cleaner.create();
+
     private static final Pool<ZstdCompressCtx> COMPRESSORS =
             new Pool<>(ZstdContexts::newCompressor, context -> context.close());
     private static final Pool<ZstdDecompressCtx> DECOMPRESSORS =
@@ -33,25 +37,18 @@ final class ZstdContexts {
 
     /** Appends one frame to the target. */
     static void compress(byte[] block, int offset, int length, byte[] dictionary, ByteSink target) {
-        ZstdCompressCtx context = COMPRESSORS.take(dictionary);
-        try {
-            int bound = Math.toIntExact(Zstd.compressBound(length));
-            int at = target.extend(bound);
-            target.cut(at + context.compressByteArray(target.array(), at, bound, block, offset, length));
-        } finally {
-            COMPRESSORS.release(dictionary, context);
-        }
+        int bound = Math.toIntExact(Zstd.compressBound(length));
+        int at = target.extend(bound);
+        target.cut(at
+                + COMPRESSORS.ofThread(dictionary).compressByteArray(target.array(), at, bound, block, offset, length));
     }
 
     /** Overwrites the target, up to its length, and returns the number of bytes. */
     static int decompress(ByteSource frame, byte[] dictionary, ByteSink target) {
-        ZstdDecompressCtx context = DECOMPRESSORS.take(dictionary);
-        try {
-            return context.decompressByteArray(
-                    target.array(), 0, target.length(), frame.array(), frame.position(), frame.remaining());
-        } finally {
-            DECOMPRESSORS.release(dictionary, context);
-        }
+        return DECOMPRESSORS
+                .ofThread(dictionary)
+                .decompressByteArray(
+                        target.array(), 0, target.length(), frame.array(), frame.position(), frame.remaining());
     }
 
     private static ZstdCompressCtx newCompressor(byte[] dictionary) {
@@ -65,7 +62,7 @@ final class ZstdContexts {
         return context.loadDict(dictionary);
     }
 
-    /** Keeps the most recently used contexts, each for the dictionary array that it has loaded. */
+    /** Keeps the most recently used contexts, each for the dictionary array that it has loaded. A thread keeps its last, which needs no lock. */
     private static final class Pool<C> {
         /** Enough for a file on every core, and for the layers of a merge. */
         private static final int IDLE_MAX = 16 + Runtime.getRuntime().availableProcessors();
@@ -75,17 +72,50 @@ final class ZstdContexts {
         private final List<byte[]> dictionaries = new ArrayList<>();
         private final List<C> contexts = new ArrayList<>();
 
+        private final ThreadLocal<Held> held = ThreadLocal.withInitial(() -> {
+            Held own = new Held();
+            ENDED_THREADS.register(Thread.currentThread(), own::giveBack);
+            return own;
+        });
+
+        private final class Held {
+            byte[] dictionary = {};
+
+            @Nullable
+            C context;
+
+            void giveBack() {
+                if (context != null) {
+                    release(dictionary, context);
+                    context = null;
+                }
+            }
+        }
+
         Pool(Function<byte[], C> create, Consumer<C> close) {
             this.create = create;
             this.close = close;
         }
 
-        synchronized C take(byte[] dictionary) {
+        /** The context is valid until the thread's next call. */
+        C ofThread(byte[] dictionary) {
+            Held own = held.get();
+            C context = own.context;
+            if (context == null || own.dictionary != dictionary) {
+                own.giveBack();
+                context = take(dictionary);
+                own.dictionary = dictionary;
+                own.context = context;
+            }
+            return context;
+        }
+
+        private synchronized C take(byte[] dictionary) {
             int index = dictionaries.lastIndexOf(dictionary);
             return index < 0 ? create.apply(dictionary) : remove(index);
         }
 
-        synchronized void release(byte[] dictionary, C context) {
+        private synchronized void release(byte[] dictionary, C context) {
             if (contexts.size() == IDLE_MAX) {
                 close.accept(remove(0));
             }

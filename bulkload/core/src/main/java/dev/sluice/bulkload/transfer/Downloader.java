@@ -125,6 +125,10 @@ public final class Downloader implements AutoCloseable {
         this.storeCalls = new StoreCalls(clock, workers);
     }
 
+    public int filesPerReplica() {
+        return options.filesPerReplica();
+    }
+
     public StoreCalls storeCalls() {
         return storeCalls;
     }

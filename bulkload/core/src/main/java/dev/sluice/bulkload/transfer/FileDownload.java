@@ -47,6 +47,9 @@ final class FileDownload {
     /** When throttled, pieces are sized so that about this many are fetched per second. */
     private static final int PIECES_PER_SECOND = 8;
 
+    /** A request for less takes longer to start than to transfer. */
+    private static final int PIECE_BYTES_MIN = 512 * 1024;
+
     private static final int LOCAL_BUFFER_BYTES = 256 * 1024;
 
     /** Periodic fsyncs overlap disk writes with hashing, and keep a log fsync from waiting for a whole large file. */
@@ -499,7 +502,9 @@ final class FileDownload {
 
     private int pieceBytes() {
         long rate = downloader.throttle.bytesPerSecondMax();
-        int bytes = downloader.options.pieceBytes();
+        // A small file would otherwise use a single connection.
+        long share = -Math.floorDiv(-file.size(), downloader.options.piecesPerFile());
+        int bytes = (int) Math.min(downloader.options.pieceBytes(), Math.max(PIECE_BYTES_MIN, share));
         return rate == 0 ? bytes : (int) Math.min(bytes, Math.max(READ_BYTES, rate / PIECES_PER_SECOND));
     }
 

@@ -53,7 +53,7 @@ final class EntityTable {
 
     private byte[] entity = new byte[0];
     private long entityBytes;
-    private byte[] @Nullable [] cells;
+    private byte @Nullable [][] cells;
     private int rows;
     private long firstExpiry;
     private long lastExpiry;
