@@ -37,9 +37,16 @@ final class EntityRead {
     private final Calls calls;
     private final EntityFallback fallback;
     private final List<EntityQuery> queries;
+    private final boolean awaitsSwitch;
 
-    /** @param calls bound to the app of the routing that {@link #start} gets */
-    EntityRead(Calls calls, EntityFallback fallback, List<EntityQuery> queries) {
+    /**
+     * Prepares one read.
+     *
+     * @param calls bound to the app of the routing that {@link #start} gets
+     * @param awaitsSwitch whether a replica may hold a part until it has switched to the newest generation
+     */
+    EntityRead(Calls calls, EntityFallback fallback, List<EntityQuery> queries, boolean awaitsSwitch) {
+        this.awaitsSwitch = awaitsSwitch;
         this.calls = calls;
         this.fallback = fallback;
         this.queries = queries;
@@ -73,11 +80,12 @@ final class EntityRead {
             Calls calls,
             EntityFallback fallback,
             List<EntityQuery> queries,
+            boolean awaitsSwitch,
             ObjIntConsumer<Outcome<Entity>> consumer,
             int restartsLeft) {
         FutureCallbacks.run(RoutingWait.start(calls.context()), (routing, failure) -> {
             if (routing != null) {
-                new EntityRead(calls.boundTo(routing), fallback, queries)
+                new EntityRead(calls.boundTo(routing), fallback, queries, awaitsSwitch)
                         .deliverParts(routing, calls, consumer, restartsLeft);
                 return;
             }
@@ -102,6 +110,7 @@ final class EntityRead {
                             unbound,
                             fallback,
                             again,
+                            awaitsSwitch,
                             (outcome, i) -> consumer.accept(outcome, part.positions[i]),
                             restartsLeft - 1);
                     return;
@@ -184,8 +193,9 @@ final class EntityRead {
                     () -> "batch read of " + size + (size == 1 ? " hash key" : " hash keys") + ", starting with "
                             + calls.described(queries.get(positions[0]).hashKey());
             PartitionTarget target = new PartitionTarget(wire.getPartitionHash(), true);
-            RowsVersion awaited =
-                    calls.context().routing().newestRows.of(calls.context().appId());
+            RowsVersion awaited = awaitsSwitch
+                    ? calls.context().routing().newestRows.of(calls.context().appId())
+                    : RowsVersion.FIRST;
             if (awaited.loadId() != 0) {
                 wire.setNewest(awaited.toWire());
             }

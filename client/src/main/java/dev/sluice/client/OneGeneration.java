@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.ObjIntConsumer;
 import java.util.stream.IntStream;
 
 /**
@@ -14,8 +15,8 @@ import java.util.stream.IntStream;
  */
 @Internal
 public final class OneGeneration {
-    /** A replica's wait, and the read. A repetition that fails leaves the first result. */
-    private static final int REPEAT_MS_MAX = 1_500;
+    /** A replica waits for at most half of it. A repetition that fails leaves the first result. */
+    private static final int REPEAT_MS_MAX = 2_000;
 
     private OneGeneration() {}
 
@@ -35,11 +36,17 @@ public final class OneGeneration {
                 Math.min(REPEAT_MS_MAX, table.calls().context().options().timeoutMs()));
     }
 
+    /** Like {@link Table#forEachEntity}. A caller with deadlines of its own lets only a repetition wait, and so has a result to fall back on. */
+    public static void forEachEntity(
+            Table table, List<EntityQuery> queries, boolean awaitsSwitch, ObjIntConsumer<Outcome<Entity>> consumer) {
+        table.forEachEntity(queries, awaitsSwitch, consumer);
+    }
+
     /** Performs {@link Table#getEntities} on one app. */
     static CompletableFuture<List<Entity>> read(
             Calls bound, EntityFallback fallback, Routing.Snapshot routing, List<EntityQuery> queries) {
         long endMs = bound.context().loop().nowMs() + bound.context().options().timeoutMs();
-        return new EntityRead(bound, fallback, queries)
+        return new EntityRead(bound, fallback, queries, true)
                 .start(routing)
                 .thenCompose(first -> repeat(bound, fallback, routing, queries, first, endMs));
     }
@@ -62,7 +69,8 @@ public final class OneGeneration {
         return new EntityRead(
                         bound.withTimeoutMs((int) leftMs),
                         fallback,
-                        IntStream.of(outdated).mapToObj(queries::get).toList())
+                        IntStream.of(outdated).mapToObj(queries::get).toList(),
+                        true)
                 .start(routing)
                 .thenCompose(again -> {
                     List<Entity> entities = new ArrayList<>(read);

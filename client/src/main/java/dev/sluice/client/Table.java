@@ -408,7 +408,11 @@ public final class Table {
      * @param consumer called once for each query, in any order and possibly concurrently; must not block
      */
     public void forEachEntity(List<EntityQuery> queries, ObjIntConsumer<Outcome<Entity>> consumer) {
-        EntityRead.deliver(calls, fallback, List.copyOf(queries), consumer, Calls.RESTARTS_MAX);
+        forEachEntity(queries, true, consumer);
+    }
+
+    void forEachEntity(List<EntityQuery> queries, boolean awaitsSwitch, ObjIntConsumer<Outcome<Entity>> consumer) {
+        EntityRead.deliver(calls, fallback, List.copyOf(queries), awaitsSwitch, consumer, Calls.RESTARTS_MAX);
     }
 
     /**

@@ -180,6 +180,7 @@ final class Batch implements Reads {
     final class EntitySlot extends Slot<Entity> {
         Table table;
         final EntityQuery query;
+        boolean isRepeated;
         private long size;
 
         private EntitySlot(Table table, EntityQuery query) {
@@ -539,6 +540,7 @@ final class Batch implements Reads {
         Map<Table, Table> views = new HashMap<>();
         for (EntitySlot slot : again) {
             slot.isDone = false;
+            slot.isRepeated = true;
             slot.table = views.computeIfAbsent(slot.table, OneGeneration::forRepeating);
         }
         worker.readSoon(again);

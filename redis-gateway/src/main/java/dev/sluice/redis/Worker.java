@@ -3,6 +3,7 @@ package dev.sluice.redis;
 import dev.sluice.client.EntityQuery;
 import dev.sluice.client.EntityWriter;
 import dev.sluice.client.Interest;
+import dev.sluice.client.OneGeneration;
 import dev.sluice.client.Table;
 import dev.sluice.common.time.EventLoop;
 import dev.sluice.redis.command.Commands;
@@ -92,7 +93,8 @@ final class Worker {
         }
         metrics.batchReads.increment();
         Interest ofAny = () -> slots.stream().anyMatch(Interest::lasts);
-        ofAny.limit(table).forEachEntity(queries, (outcome, position) -> {
+        // Repetitions have a view of their own.
+        OneGeneration.forEachEntity(ofAny.limit(table), queries, slots.get(0).isRepeated, (outcome, position) -> {
             if (loop.inLoop()) {
                 slots.get(position).complete(outcome);
             } else {

@@ -3,6 +3,10 @@ package dev.sluice.integration.simulation;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.client.Entity;
+import dev.sluice.client.EntityQuery;
+import dev.sluice.client.OneGeneration;
+import dev.sluice.client.Outcome;
 import dev.sluice.client.RowKey;
 import dev.sluice.client.SimulatedClients;
 import dev.sluice.client.Table;
@@ -88,6 +92,29 @@ final class SwitchedBatchesTest {
                 .allMatch(ms -> ms < 2_000)
                 .filteredOn(ms -> ms > 500)
                 .hasSizeBetween(1, 3);
+    }
+
+    @Test
+    void aFirstAttemptOfTheGatewayIsNeverHeld() {
+        replace();
+        Table hedged = table.withHedgedReads(20);
+        var unused = hedged.batchGet(KEYS);
+        app.startLoad(LoadMode.REPLACE);
+        app.await(
+                "the publish",
+                () -> cluster.state().loads().byApp().values().stream()
+                        .anyMatch(load -> load.phase().isPublished()));
+        app.primary(0).kill();
+        for (int i = 0; i < 5; i++) {
+            List<Outcome<Entity>> read = new ArrayList<>();
+            OneGeneration.forEachEntity(
+                    hedged,
+                    KEYS.stream().map(key -> EntityQuery.all(key.hashKey())).toList(),
+                    false,
+                    (outcome, position) -> read.add(outcome));
+            app.run(300);
+            assertThat(read).hasSameSizeAs(KEYS);
+        }
     }
 
     @Test

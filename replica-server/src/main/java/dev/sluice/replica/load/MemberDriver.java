@@ -78,7 +78,7 @@ final class MemberDriver implements ReplicaLoads {
         this.prefetcher = new Prefetcher(target, node, files.disk());
         this.load = MemberLoad.begin(files.find(), target);
         this.staging = new PublishStaging(target, node, this::isAwaited, this::stagedFiles, this::reportNow);
-        this.writeLimit = new WriteLimit(target, this::reportNow);
+        this.writeLimit = new WriteLimit(target, staging::wake, this::reportNow);
         this.priority = new SwitchPriority(node.switches(), target.loop());
         this.progressReporter = new LoadProgressReporter(
                 target,

@@ -158,7 +158,8 @@ final class Prefetch {
             if (!isComplete && hasYielded) {
                 waiting.addFirst(job);
             } else if (isComplete && job.hint.verifiesMd5() && job.hint.verifiesRows()) {
-                verified = verified.thenCompose(any -> verifyInTurn(job));
+                verified = verified.thenCompose(any -> verifyInTurn(job))
+                        .exceptionally(failure -> logFailure(job, failure));
             }
         }
         isBusy = false;
@@ -171,7 +172,6 @@ final class Prefetch {
         CompletableFuture<Boolean> turn = new CompletableFuture<>();
         StopSignal.Registration registration = stop.onStop(() -> turn.complete(false));
         CompletableFuture<Boolean> done = turn.thenApply(hasWorker -> hasWorker && verifyRows(job))
-                .exceptionally(failure -> logFailure(job, failure))
                 .whenComplete((any, failure) -> registration.close());
         node.workers(PRIORITY).execute(() -> turn.complete(true));
         return done;

@@ -6,6 +6,7 @@ import dev.sluice.bulkload.load.LoadOrder;
 import dev.sluice.bulkload.load.member.MemberReport;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.common.time.Backoff;
+import dev.sluice.common.time.EventLoop;
 import dev.sluice.replica.driver.LoadTarget;
 import dev.sluice.replica.engine.EngineStaging;
 import dev.sluice.replica.mutation.Change.Publish;
@@ -92,6 +93,15 @@ final class PublishStaging {
         }
     }
 
+    /** Begins the next pass now, if the work has caught up and is waiting for it. */
+    void wake() {
+        Run current = run;
+        if (current != null && current.rest != null && current.failures == 0) {
+            current.rest.cancel();
+            current.advance();
+        }
+    }
+
     /** Completes once no step is running. */
     CompletableFuture<?> ended() {
         return ended;
@@ -150,12 +160,14 @@ final class PublishStaging {
         private int pinChecks;
         private int failures;
         private @Nullable Step step;
+        private EventLoop.@Nullable Timer rest;
 
         Run(LoadOrder order) {
             this.order = order;
         }
 
         void advance() {
+            rest = null;
             if (run != this) {
                 return;
             }
@@ -213,7 +225,7 @@ final class PublishStaging {
                         order.loadId(),
                         String.valueOf(failure));
             }
-            target.loop().schedule(failures == 0 ? CATCH_UP_MS : AFTER_FAILURE.delayMs(failures), this::advance);
+            rest = target.loop().schedule(failures == 0 ? CATCH_UP_MS : AFTER_FAILURE.delayMs(failures), this::advance);
             if (!hasPassed) {
                 noSpace = failure instanceof NoSpaceException full ? full.error : null;
                 hasPassed = noSpace == null;

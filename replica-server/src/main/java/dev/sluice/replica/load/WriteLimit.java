@@ -28,6 +28,7 @@ final class WriteLimit {
     private static final int FLOOR_DIVISOR = 16;
 
     private final LoadTarget target;
+    private final Runnable onRoundDue;
     private final Runnable onReportChanged;
     private EventLoop.@Nullable Timer timer;
 
@@ -42,7 +43,9 @@ final class WriteLimit {
 
     private long roundSinceMs;
 
-    WriteLimit(LoadTarget target, Runnable onReportChanged) {
+    /** @param onRoundDue starts the round, so that a pause of the export does not count as its duration */
+    WriteLimit(LoadTarget target, Runnable onRoundDue, Runnable onReportChanged) {
+        this.onRoundDue = onRoundDue;
         this.target = target;
         this.onReportChanged = onReportChanged;
     }
@@ -84,19 +87,16 @@ final class WriteLimit {
         if (backlog == null) {
             round = null;
             bytesPerSecond = 0;
-        } else if (begun == null) {
+        } else if (begun == null || backlog.rounds() != begun.rounds()) {
             round = backlog;
             roundSinceMs = nowMs;
+            onRoundDue.run();
         } else {
             long bytes = Math.max(SMALL_ROUND_BYTES, begun.bytes());
             if (backlog.writtenBytes() - begun.writtenBytes() > bytes / 2) {
                 long rate = Math.max(1, 1000 * bytes / RATE_DIVISOR / (nowMs - roundSinceMs));
                 floor = before == 0 ? Math.max(1, rate / FLOOR_DIVISOR) : floor;
                 bytesPerSecond = Math.max(floor, before == 0 ? rate : Math.min(rate, before));
-            }
-            if (backlog.rounds() != begun.rounds()) {
-                round = backlog;
-                roundSinceMs = nowMs;
             }
         }
         if (bytesPerSecond != before) {

@@ -497,17 +497,18 @@ final class ReadHandlers {
             read.responder().fail(ErrorCode.ERR_OBJECT_NOT_FOUND);
             return true;
         }
-        ReplyMemoryReserver memory = bytes -> {
+        RepeatableReserver memory = new RepeatableReserver(bytes -> {
             if (!fromMemory && read.client().isOver()) {
                 throw read.client().refusal();
             }
             read.responder().reserveReplyBytes(bytes);
-        };
+        });
         @Nullable R reply;
         try {
             RowsVersion version;
             // If the replica switches meanwhile, it is unknown which rows a part has read.
             do {
+                memory.startOver();
                 version = rows.version();
                 reply = fromMemory
                         ? read.reading().readFromMemory(replica, rows, rules, read.request(), memory)

@@ -315,6 +315,21 @@ final class MemberDriverTest {
         });
     }
 
+    @Test
+    void anExportThatRestsBetweenQuickRoundsLimitsNothing() throws IOException {
+        withStagedLoad((loads, metrics) -> {
+            int[] rounds = {0};
+            target.stageStep = resources -> ++rounds[0] < 0;
+            loads.onDirective(toReplace(4).setKeepFromMs(1));
+            for (long written = 0; written < 20_000_000; written += 200_000) {
+                target.backlog = new Backlog(rounds[0], 500_000, written);
+                time.advance(50);
+                assertThat(target.writeLimit).isZero();
+            }
+            assertThat(rounds[0]).isGreaterThan(10);
+        });
+    }
+
     private void outpace() {
         for (long written : List.of(0L, 1L << 30)) {
             target.backlog = new Backlog(1, 1 << 30, written);

@@ -77,6 +77,7 @@ final class PrefetcherTest {
     private SstFile first;
     private SstFile second;
     private long sequence;
+    private boolean lacksThreadForRows;
     private long bytesMax = Long.MAX_VALUE;
     private int filesPerSlot = 1;
 
@@ -185,6 +186,14 @@ final class PrefetcherTest {
             assertThat(next.isGranted()).isTrue();
             assertThat(prefetched()).hasSize(2);
         }
+    }
+
+    @Test
+    void aRowCheckThatGetsNoThreadIsLeftToTheLoad() {
+        lacksThreadForRows = true;
+        hint(SET, first);
+        assertThat(lacksThreadForRows).isFalse();
+        assertThat(load(first).getPhase()).isEqualTo(MemberPhase.STAGED);
     }
 
     @Test
@@ -330,7 +339,13 @@ final class PrefetcherTest {
                         FaultPoints.none(),
                         directory.resolve("loads-at-work")),
                 new DownloadOptions(1 << 20, 1, filesPerSlot, 0, DownloadOptions.DEFAULTS.reserveBytes(), false, 0),
-                time::execute,
+                task -> {
+                    if (lacksThreadForRows && prefetched().size() == 1) {
+                        lacksThreadForRows = false;
+                        throw new OutOfMemoryError("unable to create a thread");
+                    }
+                    time.execute(task);
+                },
                 time::execute,
                 Runnable::run,
                 StopSignal::sleep);
