@@ -16,6 +16,7 @@ import dev.sluice.shell.display.LoadView;
 import dev.sluice.shell.display.WorkView;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.LoadReason;
+import java.util.Objects;
 import java.util.function.Supplier;
 
 /** Waits until a load has ended or is held. */
@@ -75,7 +76,7 @@ record LoadWatch(RetryingCluster cluster, LoadSettings settings, RunConsole term
                                         cluster.admin(),
                                         status,
                                         LocalTimeZone.get(),
-                                        terminal.changes().get(),
+                                        Objects.requireNonNull(terminal.changes().get()),
                                         terminal::warn));
                     }
                     return End.SUCCEEDED;
