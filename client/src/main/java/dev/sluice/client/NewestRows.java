@@ -4,14 +4,26 @@ import static java.util.Objects.requireNonNull;
 
 import dev.sluice.common.data.RowsVersion;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The newest generation that the batch reads of one table have seen, in any partition. All clients of a gateway share it. Thread-safe.
  */
 final class NewestRows {
     private final AtomicReference<Seen> seen = new AtomicReference<>(new Seen(0, RowsVersion.FIRST));
+    private final Supplier<Routing.@Nullable Snapshot> routing;
 
     private record Seen(int appId, RowsVersion version) {}
+
+    NewestRows(Supplier<Routing.@Nullable Snapshot> routing) {
+        this.routing = routing;
+    }
+
+    private boolean hasLostName(int appId) {
+        Routing.Snapshot now = routing.get();
+        return now != null && now.appId() != appId;
+    }
 
     RowsVersion of(int appId) {
         Seen now = requireNonNull(seen.get());
@@ -19,7 +31,7 @@ final class NewestRows {
     }
 
     void onRead(int appId, RowsVersion version) {
-        if (of(appId).loadId() < version.loadId()) {
+        if (of(appId).loadId() < version.loadId() && !hasLostName(appId)) {
             seen.updateAndGet(now ->
                     now.appId == appId && now.version.loadId() >= version.loadId() ? now : new Seen(appId, version));
         }
@@ -31,6 +43,10 @@ final class NewestRows {
      * @param awaited what the request has told the replica to wait for
      */
     record Origin(NewestRows newest, int appId, RowsVersion version, RowsVersion awaited) {
+        boolean isOfFormerApp() {
+            return newest.hasLostName(appId);
+        }
+
         boolean isOutdated() {
             return version.precedes(newest.of(appId));
         }

@@ -20,14 +20,14 @@ public final class OneGeneration {
 
     private OneGeneration() {}
 
-    /** Whether the entity is from before a switch that the client has seen. */
+    /** Whether the entity is from before a switch that the client has seen, or from an app that has lost the name. */
     public static boolean isOutdated(Entity entity) {
-        return entity.origin != null && entity.origin.isOutdated();
+        return entity.origin != null && (entity.origin.isOfFormerApp() || entity.origin.isOutdated());
     }
 
     /** Whether reading the entity again may give its rows after that switch. */
     public static boolean isWorthRepeating(Entity entity) {
-        return entity.origin != null && entity.origin.isWorthRepeating();
+        return entity.origin != null && (entity.origin.isOfFormerApp() || entity.origin.isWorthRepeating());
     }
 
     /** The view with which to read such entities again. */
@@ -60,7 +60,11 @@ public final class OneGeneration {
             List<Entity> read,
             long endMs) {
         int[] outdated = IntStream.range(0, read.size())
-                .filter(i -> isWorthRepeating(read.get(i)))
+                .filter(i -> {
+                    // The read is bound to its app, whichever has the name now.
+                    NewestRows.Origin origin = read.get(i).origin;
+                    return origin != null && origin.isWorthRepeating();
+                })
                 .toArray();
         long leftMs = Math.min(REPEAT_MS_MAX, endMs - bound.context().loop().nowMs());
         if (outdated.length == 0 || leftMs <= 0) {

@@ -63,7 +63,7 @@ final class Routing {
     private @Nullable CompletableFuture<Snapshot> asking;
     private @Nullable CompletableFuture<Snapshot> confirming;
 
-    final NewestRows newestRows = new NewestRows();
+    final NewestRows newestRows = new NewestRows(this::currentOrNull);
 
     Routing(String table, MetaGroup metas, EventLoop loop) {
         this.table = table;

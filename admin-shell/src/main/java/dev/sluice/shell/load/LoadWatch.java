@@ -76,7 +76,8 @@ record LoadWatch(RetryingCluster cluster, LoadSettings settings, RunConsole term
                                         cluster.admin(),
                                         status,
                                         LocalTimeZone.get(),
-                                        Objects.requireNonNull(terminal.changes().get()),
+                                        Objects.requireNonNull(
+                                                terminal.changes().get()),
                                         terminal::warn));
                     }
                     return End.SUCCEEDED;

@@ -1,5 +1,6 @@
 package dev.sluice.benchmarks.large;
 
+import dev.sluice.benchmarks.measure.Output;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.dist.onebox.FreePorts;
@@ -48,7 +49,8 @@ final class SlowStore implements AutoCloseable {
         credentials = Files.writeString(
                 directory.resolve("credentials"),
                 "[default]\naws_access_key_id = bench\naws_secret_access_key = bench\n");
-        Path properties = Files.writeString(directory.resolve("s3.properties"), """
+        Path properties =
+                Files.writeString(directory.resolve("s3.properties"), Output.text("""
                 s3proxy.endpoint=http://127.0.0.1:%d
                 s3proxy.authorization=aws-v2-or-v4
                 s3proxy.identity=bench
@@ -57,7 +59,7 @@ final class SlowStore implements AutoCloseable {
                 jclouds.identity=unused
                 jclouds.credential=unused
                 jclouds.filesystem.basedir=%s
-                """.formatted(port, data.normalize()));
+                """, port, data.normalize()));
         Path log = directory.resolve("s3.log");
         server = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),

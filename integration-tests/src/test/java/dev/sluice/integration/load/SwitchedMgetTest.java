@@ -1,6 +1,7 @@
 package dev.sluice.integration.load;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import dev.sluice.integration.redis.RespClient;
 import dev.sluice.integration.redis.TestGateway;
@@ -16,6 +17,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 
 /** B.40: the commands of a Redis connection see each replace and rollback at once. */
 @Tag("long")
@@ -24,6 +26,34 @@ final class SwitchedMgetTest extends LoadCommandFixture {
 
     @Test
     void noCommandMixesTwoNightsOrGoesBack() throws Exception {
+        requireNoMix(() -> {
+            load(export("b", KEYS), "--mode=replace").exits(0);
+            shell(0, "rollback_bulk_load --app " + app + " --watch");
+        });
+    }
+
+    /** With another partition count, some parts of a command are read again in the new app. */
+    @Test
+    void noCommandMixesTwoAppsThatHadTheName() throws Exception {
+        requireNoMix(() -> {
+            for (String night : List.of("b", "a")) {
+                String next = app + "_next";
+                run(
+                                onebox,
+                                export(night, KEYS),
+                                "--app=" + next,
+                                "--root=" + root(),
+                                "--mode=replace",
+                                "--replicas=1",
+                                "--partitions=" + (night.equals("a") ? 8 : 2))
+                        .exits(0);
+                shell(0, "rename " + next + " " + app + " --replace --force");
+            }
+        });
+    }
+
+    /** @param switches serves night b, and then night a again */
+    private void requireNoMix(Executable switches) throws Exception {
         load(export("a", KEYS), "--mode=replace", "--partitions=16").exits(0);
         AtomicBoolean isOver = new AtomicBoolean();
         try (TestGateway one = TestGateway.start(onebox.layout().metaServers());
@@ -34,8 +64,7 @@ final class SwitchedMgetTest extends LoadCommandFixture {
                     .toList();
             try {
                 for (int i = 0; i < Effort.count(4, 25); i++) {
-                    load(export("b", KEYS), "--mode=replace").exits(0);
-                    shell(0, "rollback_bulk_load --app " + app + " --watch");
+                    assertDoesNotThrow(switches);
                 }
             } finally {
                 isOver.set(true);

@@ -146,7 +146,7 @@ final class WrongTableTest extends LoadCommandFixture {
     void theSetOfAPegasusSparkJobIsCompared() throws Exception {
         Path root = Path.of(Objects.requireNonNull(getClass().getResource("/golden/pegasus-set"))
                 .toURI());
-        Path set = filesIn(root, "bulk_load_info").get(0).getParent();
+        Path set = Objects.requireNonNull(filesIn(root, "bulk_load_info").get(0).getParent());
         String rows =
                 IntStream.range(6, 18).mapToObj(i -> "user_" + i + ",field,a\n").collect(Collectors.joining());
         load(write("hash_key,sort_key,value\n" + rows), "--mode=replace", "--partitions=4")

@@ -9,6 +9,7 @@ import dev.sluice.replica.mutation.Change.RowChange;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 
@@ -29,7 +30,8 @@ record SlowExports(long bytesPerMs) implements BugInjection {
                     switch (method.getName()) {
                         case "apply" ->
                             ((List<?>) arguments[arguments.length - 1])
-                                    .forEach(row -> export.written += ((RowChange) row).value().length);
+                                    .forEach(row ->
+                                            export.written += Objects.requireNonNull(((RowChange) row).value()).length);
                         case "stagePublish" ->
                             result = engine.status().history().isPinnedFor(((Publish) arguments[0]).loadId())
                                     && export.step();
