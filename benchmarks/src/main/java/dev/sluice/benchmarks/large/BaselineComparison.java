@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
@@ -112,8 +113,10 @@ final class BaselineComparison {
                         : starter.start(
                                 withLauncherOf(jars.toAbsolutePath(), bench),
                                 "baseline",
-                                "%1$s/*:%1$s/../plugins/s3/*:%1$s/../../../bulkload/s3/target/plugin/*"
-                                        .formatted(jars.toAbsolutePath()))) {
+                                String.format(
+                                        Locale.ROOT,
+                                        "%1$s/*:%1$s/../plugins/s3/*:%1$s/../../../bulkload/s3/target/plugin/*",
+                                        jars.toAbsolutePath()))) {
             comparison.run(ours, theirs);
         }
     }
