@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
@@ -193,7 +194,7 @@ final class WrongTableTest extends LoadCommandFixture {
 
     private String table(String key, String columns, int from, int to) throws IOException {
         return write(IntStream.range(from, to)
-                .mapToObj(id -> key.formatted(id) + "," + columns + "\n")
+                .mapToObj(id -> String.format(Locale.ROOT, key, id) + "," + columns + "\n")
                 .collect(Collectors.joining("", "id," + columns + "\n", "")));
     }
 
