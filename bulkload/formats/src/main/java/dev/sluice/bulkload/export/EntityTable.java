@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.sluice.bulkload.build.CellEncoding;
 import dev.sluice.bulkload.build.Columns;
 import dev.sluice.bulkload.build.RowBytes;
-import dev.sluice.bulkload.input.column.ColumnName;
 import dev.sluice.bulkload.rows.KeyText;
 import dev.sluice.common.data.StoredKey;
 import dev.sluice.common.data.StoredValue;
@@ -154,9 +153,14 @@ final class EntityTable {
     /** Whether a build would take a field for the expiry, unless it is told the real column. */
     boolean hasFieldLikeExpiry() {
         return fields.keySet().stream()
-                .map(name -> new String(name, UTF_8))
-                .anyMatch(name -> ColumnName.isSimilar(name, Columns.DEFAULTS.ttlSeconds())
-                        || ColumnName.isSimilar(name, Columns.EXPORTED_EXPIRE_AT));
+                .map(name -> lettersOf(new String(name, UTF_8)))
+                .anyMatch(name -> name.equalsIgnoreCase(lettersOf(Columns.DEFAULTS.ttlSeconds()))
+                        || name.equalsIgnoreCase(lettersOf(Columns.EXPORTED_EXPIRE_AT)));
+    }
+
+    /** A build ignores the separators in a name. */
+    private static String lettersOf(String name) {
+        return name.replaceAll("[^\\p{L}\\p{N}]", "");
     }
 
     boolean needsExpiryColumn() {
