@@ -109,6 +109,8 @@ class EngineCloseStressTest {
                 engine -> engine.maintenance().isEntityFilterDue(),
                 asOwner(engine -> engine.maintenance().buildEntityFilter(() -> true)),
                 engine -> engine.reader().estimatedRows(),
+                engine -> engine.reader().estimatedBytesBefore(new byte[] {1}),
+                engine -> engine.reader().version(),
                 engine -> engine.writer().expectSortedRows(),
                 engine -> engine.reader().historyDigest(),
                 engine -> engine.status().currentGeneration(),
@@ -202,6 +204,7 @@ class EngineCloseStressTest {
                     snapshot -> snapshot.get(KEY),
                     snapshot -> snapshot.prefetch(KEY),
                     EngineSnapshot::entityFilter,
+                    EngineSnapshot::version,
                     snapshot -> snapshot.getFromMemory(KEY),
                     snapshot -> snapshot.getAll(List.of(KEY, KEY), value -> {}),
                     snapshot -> {

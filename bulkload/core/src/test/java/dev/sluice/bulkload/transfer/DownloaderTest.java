@@ -413,7 +413,8 @@ class DownloaderTest {
         try {
             Download download =
                     downloader.start(new PartitionSource(hanging, "p"), manifest(), directory(), heard::add);
-            await().until(() -> answers.getQueueLength() == 2);
+            // Each file is read in two pieces at once.
+            await().until(() -> answers.getQueueLength() == (hungCall.equals("open") ? 4 : 2));
             download.stop();
             assertThat(download.outcome().get(60, TimeUnit.SECONDS)).isInstanceOf(DownloadOutcome.Stopped.class);
             directory().delete();
