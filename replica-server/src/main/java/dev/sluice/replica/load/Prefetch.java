@@ -12,7 +12,6 @@ import dev.sluice.bulkload.store.PartitionSource;
 import dev.sluice.bulkload.transfer.Download;
 import dev.sluice.bulkload.transfer.DownloadOutcome;
 import dev.sluice.bulkload.transfer.PrefetchedFiles;
-import dev.sluice.bulkload.transfer.PrefetchedFiles.Checked;
 import dev.sluice.bulkload.transfer.Relay;
 import dev.sluice.bulkload.transfer.SlotGate;
 import dev.sluice.bulkload.transfer.StagedCopy;
@@ -26,19 +25,20 @@ import dev.sluice.replica.driver.LoadTarget;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Downloads and verifies the hinted files of one set for a replica. Like a load, it downloads several files in each slot, and
- * checks their rows without one. A failure only skips the file: its load tries again, and reports the cause. Confined to the replica's event loop.
+ * Downloads and verifies the hinted files of one set for a replica. In each slot, it runs a load's {@link Download} on the next few files.
+ * It checks their rows without a slot. A failure only skips files: their load tries again, and reports the cause. Confined to the replica's
+ * event loop.
  */
 final class Prefetch {
     private static final Logger LOG = LoggerFactory.getLogger(Prefetch.class);
@@ -55,15 +55,21 @@ final class Prefetch {
     private final StopSignal stop;
     private final SlotRequest slot;
     private final Set<SstFileName> hinted = new HashSet<>();
-    private final Deque<Job> waiting = new ArrayDeque<>();
+    private final Deque<SstFile> waiting = new ArrayDeque<>();
+    private PrefetchHint latest;
+
+    /** Resumes in the next slot. */
+    private @Nullable Job yielded;
+
     private boolean isBusy;
     private long bytes;
     private CompletableFuture<?> downloaded = CompletableFuture.completedFuture(true);
     private CompletableFuture<?> verified = CompletableFuture.completedFuture(true);
 
-    private record Job(PrefetchHint hint, SstFile file) {}
+    private record Job(PrefetchHint hint, Manifest manifest, StagedCopy copy) {}
 
-    Prefetch(LoadTarget target, NodeLoads node, Path directory) {
+    Prefetch(LoadTarget target, NodeLoads node, Path directory, PrefetchHint first) {
+        this.latest = first.withoutFiles();
         this.target = target;
         this.node = node;
         this.files = new PrefetchedFiles(node.files(), directory);
@@ -76,15 +82,19 @@ final class Prefetch {
         reservations().addCache(files);
     }
 
+    boolean isFor(String provider, String partitionPath) {
+        return latest.isFor(provider, partitionPath);
+    }
+
     void add(PrefetchHint hint) {
         for (SstFile file : hint.files()) {
-            long withFile = bytes + Math.min(file.size(), Long.MAX_VALUE - bytes);
             if (file.hasChecksum()
                     && hinted.size() < FILES_MAX
-                    && withFile <= hint.bytesMax()
+                    && file.size() <= hint.bytesMax() - bytes
                     && hinted.add(file.name())) {
-                bytes = withFile;
-                waiting.add(new Job(hint.withoutFiles(), file));
+                bytes += file.size();
+                waiting.add(file);
+                latest = hint.withoutFiles();
             }
         }
         requestSlot();
@@ -118,48 +128,42 @@ final class Prefetch {
     }
 
     private void requestSlot() {
-        if (isBusy || waiting.isEmpty() || stop.isStopped()) {
+        if (isBusy || (yielded == null && waiting.isEmpty()) || stop.isStopped()) {
             return;
         }
         isBusy = true;
         StopSignal jobStop = new StopSignal();
-        slot.request(PRIORITY, () -> start(jobStop), jobStop::stop, () -> {});
+        slot.request(PRIORITY, () -> start(yielded != null ? yielded : nextJob(), jobStop), jobStop::stop, () -> {});
     }
 
-    private void start(StopSignal jobStop) {
+    private Job nextJob() {
+        Manifest manifest = new Manifest(Stream.generate(waiting::remove)
+                .limit(Math.min(waiting.size(), node.downloader().filesPerReplica()))
+                .toList());
+        return new Job(latest, manifest, files.newCopy(manifest));
+    }
+
+    private void start(Job job, StopSignal jobStop) {
         StopSignal.Registration registration = stop.onStop(jobStop::stop);
         SlotGate gate = node.paced(slot.ticket(), node.newPacer(jobStop));
-        List<Job> jobs = Stream.generate(waiting::remove)
-                .limit(Math.min(waiting.size(), node.downloader().filesPerReplica()))
-                .toList();
-        long allBytes = jobs.stream().mapToLong(job -> job.file.size()).sum();
-        List<CompletableFuture<Boolean>> downloads = new ArrayList<>();
-        for (Job job : jobs) {
-            CompletableFuture<Boolean> abandoned = new CompletableFuture<>();
-            downloads.add(CompletableFuture.completedFuture(job)
-                    .thenComposeAsync(
-                            next -> download(next, allBytes, jobStop, gate, () -> abandoned.complete(false)),
-                            node::executeFetch)
-                    .applyToEither(abandoned, isComplete -> isComplete)
-                    .exceptionally(failure -> logFailure(job, failure)));
-        }
-        downloaded = CompletableFuture.allOf(downloads.toArray(CompletableFuture<?>[]::new))
-                .thenRun(() -> {
+        CompletableFuture<Boolean> abandoned = new CompletableFuture<>();
+        downloaded = CompletableFuture.completedFuture(job)
+                .thenComposeAsync(
+                        next -> download(next, jobStop, gate, () -> abandoned.complete(false)), node::executeFetch)
+                .applyToEither(abandoned, isComplete -> isComplete)
+                .exceptionally(this::logFailure)
+                .thenAccept(isComplete -> {
                     reservations().releaseBelow(files.directory());
                     registration.close();
-                    target.loop().execute(() -> onDownloaded(jobs, downloads, jobStop.isStopped()));
+                    target.loop().execute(() -> onDownloaded(job, isComplete, jobStop.isStopped()));
                 });
     }
 
-    private void onDownloaded(List<Job> jobs, List<CompletableFuture<Boolean>> downloads, boolean hasYielded) {
-        for (int i = 0; i < jobs.size() && !stop.isStopped(); i++) {
-            Job job = jobs.get(i);
-            boolean isComplete = downloads.get(i).join();
-            if (!isComplete && hasYielded) {
-                waiting.addFirst(job);
-            } else if (isComplete && job.hint.verifiesMd5() && job.hint.verifiesRows()) {
-                verified = verified.thenCompose(any -> verifyInTurn(job))
-                        .exceptionally(failure -> logFailure(job, failure));
+    private void onDownloaded(Job job, boolean isComplete, boolean isStopped) {
+        yielded = isStopped && !isComplete ? job : null;
+        if (isComplete && job.hint.verifiesMd5() && job.hint.verifiesRows() && !stop.isStopped()) {
+            for (SstFile file : job.manifest.files()) {
+                verified = verified.thenCompose(any -> verifyInTurn(job, file)).exceptionally(this::logFailure);
             }
         }
         isBusy = false;
@@ -168,24 +172,22 @@ final class Prefetch {
     }
 
     /** A stop does not wait for a worker to become free. */
-    private CompletableFuture<Boolean> verifyInTurn(Job job) {
+    private CompletableFuture<Boolean> verifyInTurn(Job job, SstFile file) {
         CompletableFuture<Boolean> turn = new CompletableFuture<>();
         StopSignal.Registration registration = stop.onStop(() -> turn.complete(false));
-        CompletableFuture<Boolean> done = turn.thenApply(hasWorker -> hasWorker && verifyRows(job))
+        CompletableFuture<Boolean> done = turn.thenApply(hasWorker -> hasWorker && verifyRows(job, file))
                 .whenComplete((any, failure) -> registration.close());
         node.workers(PRIORITY).execute(() -> turn.complete(true));
         return done;
     }
 
-    private boolean logFailure(Job job, Throwable failure) {
-        LOG.error("{}: the prefetch of {} failed", target.gpid(), job.file.name(), failure);
+    private boolean logFailure(Throwable failure) {
+        LOG.error("{}: a prefetch failed", target.gpid(), failure);
         return false;
     }
 
-    /** Runs on a pool. The result is true if the file is complete. */
-    private CompletableFuture<Boolean> download(
-            Job job, long slotBytes, StopSignal jobStop, SlotGate gate, Runnable onAbandoned) {
-        SstFile file = job.file;
+    /** Runs on a pool. The result is true if all files are complete. */
+    private CompletableFuture<Boolean> download(Job job, StopSignal jobStop, SlotGate gate, Runnable onAbandoned) {
         BlockStore store;
         try {
             jobStop.throwIfStopped();
@@ -193,25 +195,24 @@ final class Prefetch {
                     node.downloader().storeCalls().begin(job.hint.partitionPath(), jobStop, onAbandoned);
             calls.requireCapacity();
             store = calls.call(() -> node.stores().require(job.hint.provider()));
-            if (node.downloader().links(store) || !node.downloader().hasRoom(files.directory(), slotBytes)) {
+            if (node.downloader().links(store)
+                    || !node.downloader().hasRoom(files.directory(), job.manifest.totalBytes())) {
                 return CompletableFuture.completedFuture(false);
             }
         } catch (StoppedException e) {
             return CompletableFuture.completedFuture(false);
         } catch (SourceException | IOException e) {
-            logSkipped(file, e);
+            logSkipped(e);
             return CompletableFuture.completedFuture(false);
         }
-        Manifest manifest = new Manifest(List.of(file));
-        StagedCopy copy = new StagedCopy(node.files(), manifest, files.directoryOf(file));
-        files.record(file, Checked.NOTHING);
+        job.manifest.files().forEach(file -> files.record(file, job.copy));
         Download download = node.downloader()
                 .start(
                         new PartitionSource(
                                 GuardedStore.confinedTo(store, job.hint.allowedSets()), job.hint.partitionPath()),
-                        manifest,
+                        job.manifest,
                         Relay.NONE,
-                        copy,
+                        job.copy,
                         !job.hint.verifiesMd5(),
                         gate,
                         progress -> target.loop().execute(slot::onProgress));
@@ -219,21 +220,18 @@ final class Prefetch {
         return download.outcome().thenApply(outcome -> {
             registration.close();
             node.counts().transferred(download.progress());
-            boolean isComplete = outcome instanceof DownloadOutcome.Complete;
-            if (isComplete) {
-                files.record(file, copy.isMd5Verified(file) ? Checked.MD5 : Checked.CRC32C);
-            } else if (outcome instanceof DownloadOutcome.Failed) {
-                files.forget(file);
+            if (outcome instanceof DownloadOutcome.Failed) {
+                job.manifest.files().forEach(files::forgetIfIncomplete);
             }
-            return isComplete;
+            return outcome instanceof DownloadOutcome.Complete;
         });
     }
 
     /** Runs on a pool. */
-    private boolean verifyRows(Job job) {
+    private boolean verifyRows(Job job, SstFile file) {
         VerifyRequest request = new VerifyRequest(
-                new Manifest(List.of(job.file)),
-                file -> files.directoryOf(file).file(file.name()),
+                new Manifest(List.of(file)),
+                same -> job.copy.directory().file(same.name()),
                 target.gpid().partitionIndex(),
                 job.hint.partitionCount(),
                 VerifyMode.FULL,
@@ -241,17 +239,17 @@ final class Prefetch {
                 node.clock().wallMs());
         try {
             node.verifier().verify(request, node.newPacer(stop).signal(), progress -> {});
-            files.record(job.file, Checked.ROWS);
+            job.copy.onRowsVerified(file);
             return true;
         } catch (SourceException e) {
-            logSkipped(job.file, e);
+            logSkipped(e);
         } catch (StoppedException e) {
-            LOG.debug("{}: stopped verifying the prefetched file {}", target.gpid(), job.file.name());
+            LOG.debug("{}: stopped verifying the prefetched file {}", target.gpid(), file.name());
         }
         return false;
     }
 
-    private void logSkipped(SstFile file, Exception cause) {
-        LOG.info("{}: leaving {} to its load: {}", target.gpid(), file.name(), cause.getMessage());
+    private void logSkipped(Exception cause) {
+        LOG.info("{}: leaving files to their load: {}", target.gpid(), cause.getMessage());
     }
 }

@@ -18,13 +18,11 @@ final class Prefetcher {
     private final LoadTarget target;
     private final NodeLoads node;
     private final StagedLoadStore disk;
-    private @Nullable Current current;
+    private @Nullable Prefetch current;
     private EventLoop.@Nullable Timer expiry;
     private boolean isLoading;
     private long prefetches;
     private CompletableFuture<?> deleted = CompletableFuture.completedFuture(true);
-
-    private record Current(PrefetchHint first, Prefetch prefetch) {}
 
     Prefetcher(LoadTarget target, NodeLoads node, StagedLoadStore disk) {
         this.target = target;
@@ -39,15 +37,15 @@ final class Prefetcher {
         }
         if (!hint.files().isEmpty() && !isFor(hint.provider(), hint.partitionPath())) {
             discard();
-            current = new Current(hint, new Prefetch(target, node, disk.prefetchDirectory(++prefetches)));
+            current = new Prefetch(target, node, disk.prefetchDirectory(++prefetches), hint);
         }
         if (current == null || !isFor(hint.provider(), hint.partitionPath())) {
             return;
         }
-        if (hint.isWithdrawn() || current.prefetch.bytes() > hint.bytesMax()) {
+        if (hint.isWithdrawn() || current.bytes() > hint.bytesMax()) {
             discard();
         } else {
-            current.prefetch.add(hint);
+            current.add(hint);
             cancelExpiry();
             expiry = target.loop().schedule(PrefetchHint.EXPIRY_MS, this::discard);
         }
@@ -63,7 +61,7 @@ final class Prefetcher {
         }
         if (isLoading && isFor(order.provider(), order.partitionPath()) && !load.has(order.loadId())) {
             cancelExpiry();
-            var unused = current.prefetch.stop();
+            var unused = current.stop();
         } else {
             discard();
         }
@@ -73,13 +71,13 @@ final class Prefetcher {
     CompletableFuture<Optional<PrefetchedFiles>> handOver() {
         return current == null
                 ? CompletableFuture.completedFuture(Optional.empty())
-                : current.prefetch.stop().thenApply(Optional::of);
+                : current.stop().thenApply(Optional::of);
     }
 
     void discard() {
         cancelExpiry();
         if (current != null) {
-            deleted = CompletableFuture.allOf(deleted, current.prefetch.delete());
+            deleted = CompletableFuture.allOf(deleted, current.delete());
             current = null;
         }
     }
@@ -90,7 +88,7 @@ final class Prefetcher {
     }
 
     private boolean isFor(String provider, String partitionPath) {
-        return current != null && current.first.isFor(provider, partitionPath);
+        return current != null && current.isFor(provider, partitionPath);
     }
 
     private void cancelExpiry() {

@@ -156,6 +156,7 @@ final class PrefetcherTest {
 
     @Test
     void filesBeyondTheLimitAreLeftToTheLoad() {
+        freeBytes /= 1_000;
         for (int i = 1; i < 1_000; i++) {
             hint(SET, new SstFile(new SstFileName("huge-" + i), freeBytes, first.md5()));
         }
@@ -186,6 +187,17 @@ final class PrefetcherTest {
             assertThat(next.isGranted()).isTrue();
             assertThat(prefetched()).hasSize(2);
         }
+    }
+
+    @Test
+    void aFailureKeepsTheCompleteFilesOfItsSlot() {
+        filesPerSlot = 2;
+        open(Map.of());
+        store.failReads(SET + "/2.sst", StoreFault.DENIED);
+        hint(SET, first, second);
+        assertThat(ledger.reclaimableBytes()).isEqualTo(first.size());
+        assertThat(load(first, second).getPhase()).isEqualTo(MemberPhase.STAGED);
+        assertThat(downloads(first)).isEqualTo(1);
     }
 
     @Test
@@ -344,7 +356,11 @@ final class PrefetcherTest {
                         lacksThreadForRows = false;
                         throw new OutOfMemoryError("unable to create a thread");
                     }
-                    time.execute(task);
+                    if (filesPerSlot > 1) {
+                        task.run(); // a download waits for its other workers
+                    } else {
+                        time.execute(task);
+                    }
                 },
                 time::execute,
                 Runnable::run,

@@ -1,5 +1,6 @@
 package dev.sluice.bulkload.transfer;
 
+import dev.sluice.bulkload.fileset.Manifest;
 import dev.sluice.bulkload.fileset.SstFile;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.common.file.DiskSpaceReservations;
@@ -12,7 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The files that a replica has downloaded ahead of their load, each in a directory of its own. What is known about them is kept only in
+ * The files that a replica has downloaded ahead of their load. What is known about them is kept only in
  * memory, so they are useless after a restart. They may be cleared at any time, which is final. Thread-safe.
  */
 public final class PrefetchedFiles implements DiskSpaceReservations.Cache {
@@ -21,7 +22,7 @@ public final class PrefetchedFiles implements DiskSpaceReservations.Cache {
     private final FileSystem files;
     private final Path directory;
     private final StopSignal stop = new StopSignal();
-    private final Map<SstFile, Checked> checked = new ConcurrentHashMap<>();
+    private final Map<SstFile, StagedCopy> copies = new ConcurrentHashMap<>();
 
     /** How far a file has come. Each step includes the earlier ones. */
     public enum Checked {
@@ -46,17 +47,19 @@ public final class PrefetchedFiles implements DiskSpaceReservations.Cache {
         return stop;
     }
 
-    public StagingDirectory directoryOf(SstFile file) {
-        return new StagingDirectory(files, directory.resolve(file.name().value()));
+    /** The target of one download, in a directory that is named after its first file. */
+    public StagedCopy newCopy(Manifest manifest) {
+        Path own = directory.resolve(manifest.files().get(0).name().value());
+        return new StagedCopy(files, manifest, new StagingDirectory(files, own));
     }
 
-    public void record(SstFile file, Checked step) {
-        checked.put(file, step);
+    public void record(SstFile file, StagedCopy copy) {
+        copies.put(file, copy);
     }
 
     /** Leaves a file to {@link #clear}, because its download has failed. */
-    public void forget(SstFile file) {
-        checked.remove(file);
+    public void forgetIfIncomplete(SstFile file) {
+        copies.computeIfPresent(file, (same, copy) -> copy.checksOf(file) == Checked.NOTHING ? null : copy);
     }
 
     /**
@@ -67,11 +70,12 @@ public final class PrefetchedFiles implements DiskSpaceReservations.Cache {
      * @return {@code NOTHING} unless the file is now at {@code whole}
      */
     synchronized Checked move(SstFile file, Path whole, Path part) throws IOException {
-        Checked step = checked.remove(file);
-        if (step == null) {
+        StagedCopy copy = copies.remove(file);
+        if (copy == null) {
             return Checked.NOTHING;
         }
-        StagingDirectory from = directoryOf(file);
+        Checked step = copy.checksOf(file);
+        StagingDirectory from = copy.directory();
         if (step != Checked.NOTHING) {
             files.rename(from.file(file.name()), whole);
         } else if (files.exists(from.part(file.name())) && !files.exists(part)) {
@@ -82,14 +86,14 @@ public final class PrefetchedFiles implements DiskSpaceReservations.Cache {
 
     @Override
     public long reclaimableBytes() {
-        // Includes the file in flight, whose space a load does not need again.
-        return checked.keySet().stream().mapToLong(SstFile::size).sum();
+        // Includes the files in flight, whose space a load does not need again.
+        return copies.keySet().stream().mapToLong(SstFile::size).sum();
     }
 
     @Override
     public synchronized void clear() {
         stop.stop();
-        checked.clear();
+        copies.clear();
         try {
             if (files.isDirectory(directory)) {
                 files.deleteTree(directory);

@@ -2,6 +2,7 @@ package dev.sluice.bulkload.transfer;
 
 import dev.sluice.bulkload.fileset.Manifest;
 import dev.sluice.bulkload.fileset.SstFile;
+import dev.sluice.bulkload.transfer.PrefetchedFiles.Checked;
 import dev.sluice.common.file.FileSystem;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -121,7 +122,14 @@ public final class StagedCopy {
         return withRows.contains(file.name().value());
     }
 
-    void onRowsVerified(SstFile file) {
+    Checked checksOf(SstFile file) {
+        if (!checksums.containsKey(file.name().value())) {
+            return Checked.NOTHING;
+        }
+        return areRowsVerified(file) ? Checked.ROWS : isMd5Verified(file) ? Checked.MD5 : Checked.CRC32C;
+    }
+
+    public void onRowsVerified(SstFile file) {
         withRows.add(file.name().value());
     }
 
