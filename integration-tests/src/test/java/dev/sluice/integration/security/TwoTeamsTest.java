@@ -153,6 +153,9 @@ class TwoTeamsTest {
         await().atMost(60, TimeUnit.SECONDS)
                 .until(() ->
                         cluster.shell("ada").run(app, "set a b c").output().contains("over its limits.quota_bytes"));
+        assertThat(cluster.fail("carl", app, load(store)))
+                .contains("an operator can raise")
+                .doesNotContain("delete rows");
         assertThat(run("ada", "del a b; get key sort; ls -d"))
                 .contains("first")
                 .containsPattern(app + " +\\d{4,} +\\d{3,} +1\\s");

@@ -9,6 +9,7 @@ import dev.sluice.common.security.QuotaAdvice;
 import dev.sluice.common.view.CountFormat;
 import dev.sluice.meta.state.App;
 import dev.sluice.meta.state.MetaState;
+import dev.sluice.wire.internal.AppSize;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -50,10 +51,12 @@ final class QuotaCheck {
         if (setBytes == 0 || setBytes <= quota / copies - usedByCopy) {
             return Optional.empty();
         }
+        // No deletion makes room for a set that exceeds the whole quota.
+        String advice = QuotaAdvice.of(setBytes > quota / copies ? new AppSize() : nodes.sizeOf(app.id()));
         return Optional.of(new LoadError(
                 ErrorCode.ERR_DISK_INSUFFICIENT,
                 "app '" + app.name() + "' uses " + usedByCopy * copies + " bytes of its quota of " + quota
                         + ", and the load needs " + setBytes * copies + " more for " + CountFormat.of(copies, "replica")
-                        + ": load less, or omit --changes-only; " + QuotaAdvice.of(nodes.sizeOf(app.id()))));
+                        + ": load less, or omit --changes-only; " + advice));
     }
 }
