@@ -175,8 +175,6 @@ final class ChangingInputTest extends LoadCommandFixture {
             a.jsonl   ! {"hash_key":1,"value":1}/{"ha ! replace ! 5
             a.jsonl   ! {"hash_key":1,"value":1}/{]/ ! replace ! 1
             a.json    ! [{"hash_key":1,"value":1},/ ! replace ! 5
-            a.parquet ! a,b/                        ! replace ! 1
-            a.parquet ! PAR1                        ! replace ! 5
             """)
     void aCountTellsAnUnfinishedExportFromABadOne(String name, String text, String mode, int exitCode)
             throws IOException {

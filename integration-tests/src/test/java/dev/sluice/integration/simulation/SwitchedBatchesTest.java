@@ -75,11 +75,7 @@ final class SwitchedBatchesTest {
     void aPartitionThatCannotSwitchIsAwaitedOnce() {
         replace();
         readForever(table.withHedgedReads(20));
-        app.startLoad(LoadMode.REPLACE);
-        app.await(
-                "the publish",
-                () -> cluster.state().loads().byApp().values().stream()
-                        .anyMatch(load -> load.phase().isPublished()));
+        replaceUntilPublished();
         app.primary(0).kill();
         app.awaitEndOfLoad();
         app.run(1_000);
@@ -95,15 +91,27 @@ final class SwitchedBatchesTest {
     }
 
     @Test
+    void aRepetitionWithoutAnAnswerLeavesTheFirstResultAfterTwoSeconds() {
+        replace();
+        replaceUntilPublished();
+        app.primary(0).kill();
+        app.run(500);
+        var values = table.withHedgedReads(20).withTimeoutMs(30_000).batchGet(KEYS);
+        app.run(500);
+        assertThat(values).isNotDone();
+        cluster.nodes().forEach(node -> cluster.network().block(node.address(), READER));
+        app.run(1_600);
+        assertThat(values.getNow(List.of()))
+                .map(value -> new String(value.orElseThrow(), UTF_8))
+                .contains("set-1", "set-2");
+    }
+
+    @Test
     void aFirstAttemptOfTheGatewayIsNeverHeld() {
         replace();
         Table hedged = table.withHedgedReads(20);
         var unused = hedged.batchGet(KEYS);
-        app.startLoad(LoadMode.REPLACE);
-        app.await(
-                "the publish",
-                () -> cluster.state().loads().byApp().values().stream()
-                        .anyMatch(load -> load.phase().isPublished()));
+        replaceUntilPublished();
         app.primary(0).kill();
         for (int i = 0; i < 5; i++) {
             List<Outcome<Entity>> read = new ArrayList<>();
@@ -124,6 +132,14 @@ final class SwitchedBatchesTest {
         app.startLoad(LoadMode.MERGE);
         app.awaitEndOfLoad();
         assertThat(durationsMs).allMatch(ms -> ms < 100);
+    }
+
+    private void replaceUntilPublished() {
+        app.startLoad(LoadMode.REPLACE);
+        app.await(
+                "the publish",
+                () -> cluster.state().loads().byApp().values().stream()
+                        .anyMatch(load -> load.phase().isPublished()));
     }
 
     private long replace() {

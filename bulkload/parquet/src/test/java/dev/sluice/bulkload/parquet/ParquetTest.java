@@ -13,6 +13,7 @@ import dev.sluice.bulkload.build.Row;
 import dev.sluice.bulkload.build.RowSource;
 import dev.sluice.bulkload.export.ExportColumn;
 import dev.sluice.bulkload.export.ParquetOutput;
+import dev.sluice.bulkload.store.IncompleteInputException;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -311,6 +312,16 @@ class ParquetTest {
         }
         Files.write(file, Arrays.copyOf(content, content.length - 9));
         assertThatThrownBy(() -> read(file, Columns.DEFAULTS)).hasMessageEndingWith("or is truncated");
+    }
+
+    @Test
+    void onlyAFileThatBeginsLikeParquetMayBeUnfinished() throws IOException {
+        Path file = Files.writeString(directory.resolve("a.parquet"), "PAR1");
+        assertThatThrownBy(() -> read(file, Columns.DEFAULTS)).matches(IncompleteInputException::explains);
+        Files.writeString(file, "a,b\n");
+        assertThatThrownBy(() -> read(file, Columns.DEFAULTS))
+                .hasMessageContaining("not a Parquet file")
+                .matches(failure -> !IncompleteInputException.explains(failure));
     }
 
     @Test
