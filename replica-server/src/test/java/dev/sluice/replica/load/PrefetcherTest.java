@@ -22,6 +22,7 @@ import dev.sluice.bulkload.transfer.DownloadOptions;
 import dev.sluice.bulkload.transfer.TransferSlots;
 import dev.sluice.bulkload.verify.Md5;
 import dev.sluice.bulkload.work.StopSignal;
+import dev.sluice.common.Gpid;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.config.Config;
 import dev.sluice.common.data.StoredKey;
@@ -120,6 +121,15 @@ final class PrefetcherTest {
         Files.write(prefetched().get(0), content);
         assertThat(load(first).getPhase()).isEqualTo(MemberPhase.STAGED);
         assertThat(downloads(first)).isEqualTo(2);
+    }
+
+    @Test
+    void aLoadChecksOnlyTheRowsThatThePrefetchHasNot() {
+        hint(SET, first);
+        load(first, second);
+        assertThat(List.of(first, second))
+                .filteredOn(file -> node.relayServer().areRowsVerified(new Gpid(1, 0), 4, file))
+                .containsExactly(first);
     }
 
     @Test
