@@ -8,6 +8,7 @@ import dev.sluice.bulkload.sst.SstOptions;
 import dev.sluice.bulkload.work.StopSignal;
 import dev.sluice.bulkload.work.StoppedException;
 import dev.sluice.client.ClientException;
+import dev.sluice.client.LoadConditions;
 import dev.sluice.client.LoadSource;
 import dev.sluice.client.Table;
 import dev.sluice.dist.logging.Logging;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.function.IntFunction;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -33,10 +35,11 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "switch",
         description = {
-            "Measures the time between the first and the last partition switching in a replace.",
+            "Measures the time between the first and the last partition switching in a replace and a rollback.",
             "",
             "Runs a cluster of three replica servers in this process. Each round overwrites some rows, and"
-                    + " then measures the times at which the primaries apply a replace. The first round warms up and does not count.",
+                    + " then measures the times at which the primaries apply a replace. The first round warms up and does not count."
+                    + " Further rounds measure a rollback that keeps such writes.",
             "",
             "Logs are fsynced."
         },
@@ -85,12 +88,12 @@ public final class SwitchBenchmark implements Callable<Integer> {
         }
         return WorkDirectory.run(parent, stop, spec.commandLine().getOut(), directory -> {
             Logging.toFile(directory.resolve("benchmark.log"));
-            print("from the first switch to the last: " + Summary.of(measure(directory)) + " ms");
+            measure(directory);
             return 0;
         });
     }
 
-    private List<Double> measure(Path directory) throws IOException, BuildException, StoppedException {
+    private void measure(Path directory) throws IOException, BuildException, StoppedException {
         LoadRows rows = LoadRows.ofSize(size.bytes(), VALUE_BYTES, 1);
         BuiltSet set = BuiltSet.build(
                 rows, directory.resolve("set"), directory.resolve("build"), APP, partitions, SstOptions.DEFAULTS, stop);
@@ -98,17 +101,45 @@ public final class SwitchBenchmark implements Callable<Integer> {
         options.put("replication.plog_force_flush", "true");
         try (Cluster cluster = Cluster.start(directory.resolve("cluster"), options)) {
             cluster.createApp(APP, partitions);
-            List<Double> measured = new ArrayList<>();
-            for (int number = 0; number <= rounds; number++) {
-                double round = round(cluster, set, partitions, WRITES_PER_ROUND, stop);
-                print(String.format(
-                        Locale.ROOT,
-                        "%s: %.2f ms from the first switch to the last",
-                        number == 0 ? "warm-up" : "round " + number,
-                        round));
-                measured.add(round);
-            }
-            return measured.subList(1, measured.size());
+            repeat("", () -> round(cluster, set, partitions, WRITES_PER_ROUND, stop));
+            cluster.admin().setAppEnvs(APP, DailyApp.HISTORY);
+            repeat(" in a rollback", () -> rollback(cluster, set, partitions, WRITES_PER_ROUND, stop));
+        }
+    }
+
+    private interface Round {
+        double spanMs() throws StoppedException;
+    }
+
+    private void repeat(String suffix, Round round) throws StoppedException {
+        List<Double> measured = new ArrayList<>();
+        for (int number = 0; number <= rounds; number++) {
+            measured.add(round.spanMs());
+            print(String.format(
+                    Locale.ROOT,
+                    "%s: %.2f ms from the first switch to the last%s",
+                    number == 0 ? "warm-up" : "round " + number,
+                    measured.get(number),
+                    suffix));
+        }
+        print("from the first switch to the last" + suffix + ": " + Summary.of(measured.subList(1, rounds + 1))
+                + " ms");
+    }
+
+    /** Loads the set twice, overwrites rows, and rolls back. Checks that the writes are kept, and returns the milliseconds between the switches. */
+    static double rollback(Cluster cluster, BuiltSet set, int partitions, int writes, StopSignal stop)
+            throws StoppedException {
+        LoadConditions conditions = LoadConditions.none().withDiscardedWrites();
+        TimedLoad.run("Loading", cluster.admin(), sourceOf(set), conditions, stop);
+        long generation = cluster.admin().queryBulkLoad(set.app()).loadId();
+        TimedLoad.run("Loading", cluster.admin(), sourceOf(set), conditions, stop);
+        Table table = cluster.table(set.app());
+        overwrite(table, writes, stop);
+        try (SwitchTimes times = new SwitchTimes()) {
+            cluster.admin().rollbackBulkLoadKeepingWrites(set.app(), generation);
+            TimedLoad.watch(cluster.admin(), set.app(), stop);
+            require(table, writes, row -> new byte[VALUE_BYTES]);
+            return times.spanMs(partitions);
         }
     }
 
@@ -117,22 +148,34 @@ public final class SwitchBenchmark implements Callable<Integer> {
             throws StoppedException {
         Table table = cluster.table(set.app());
         int rows = (int) Math.min(writes, set.rows().rows());
+        overwrite(table, rows, stop);
+        try (SwitchTimes times = new SwitchTimes()) {
+            TimedLoad.run(
+                    "Loading", cluster.admin(), sourceOf(set), set.bytes() * Cluster.REPLICAS, DOWNLOAD_POLL_MS, stop);
+            require(table, rows, set.rows()::value);
+            return times.spanMs(partitions);
+        }
+    }
+
+    private static LoadSource sourceOf(BuiltSet set) {
+        return new LoadSource(
+                set.app(), set.cluster(), OneboxLayout.PROVIDER, set.root().toString(), LoadMode.REPLACE);
+    }
+
+    private static void overwrite(Table table, int rows, StopSignal stop) throws StoppedException {
         for (int row = 0; row < rows; row++) {
             stop.throwIfStopped();
             ClientException.await(table.put(LoadRows.hashKey(row), LoadRows.sortKey(), new byte[VALUE_BYTES]));
         }
-        LoadSource source = new LoadSource(
-                set.app(), set.cluster(), OneboxLayout.PROVIDER, set.root().toString(), LoadMode.REPLACE);
-        try (SwitchTimes times = new SwitchTimes()) {
-            TimedLoad.run("Loading", cluster.admin(), source, set.bytes() * Cluster.REPLICAS, DOWNLOAD_POLL_MS, stop);
-            for (int row = 0; row < rows; row++) {
-                byte[] found = ClientException.await(table.get(LoadRows.hashKey(row), LoadRows.sortKey()))
-                        .orElse(null);
-                if (!Arrays.equals(found, set.rows().value(row))) {
-                    throw new IllegalStateException("after a replace, row " + row + " does not have the loaded value");
-                }
+    }
+
+    private static void require(Table table, int rows, IntFunction<byte[]> expected) {
+        for (int row = 0; row < rows; row++) {
+            byte[] found = ClientException.await(table.get(LoadRows.hashKey(row), LoadRows.sortKey()))
+                    .orElse(null);
+            if (!Arrays.equals(found, expected.apply(row))) {
+                throw new IllegalStateException("after the switch, row " + row + " does not have the expected value");
             }
-            return times.spanMs(partitions);
         }
     }
 

@@ -46,6 +46,8 @@ class DailyTest {
                     stop);
             cluster.createApp("switch", 2);
             assertThat(SwitchBenchmark.round(cluster, set, 2, 10, stop)).isNotNegative();
+            cluster.admin().setAppEnvs("switch", DailyApp.HISTORY);
+            assertThat(SwitchBenchmark.rollback(cluster, set, 2, 10, stop)).isNotNegative();
         }
         assertThat(run.failures().wrong()).isZero();
     }
