@@ -95,8 +95,8 @@ final class PartitionDownload implements Download {
                 others.add(addWorker(claim));
             }
             fetchUntilNoneIsMissing(claim);
-            for (CompletableFuture<Void> other : others) {
-                calls.await(other::join);
+            if (!others.isEmpty()) {
+                calls.await(CompletableFuture.allOf(others.toArray(CompletableFuture<?>[]::new))::join);
             }
             if (meter.isComplete()) {
                 claim.release();

@@ -30,9 +30,13 @@ import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Random;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -390,6 +394,41 @@ class DownloaderTest {
             List.copyOf(queued).forEach(Runnable::run);
         }
         assertThat(store.bytesRead("p/1.sst")).isZero();
+    }
+
+    @Test
+    void aStoppedDownloadEndsOnlyAfterItsLastWorker() throws Exception {
+        for (String name : List.of("1.sst", "2.sst", "3.sst")) {
+            storeFile(name, 100);
+        }
+        BlockingQueue<Runnable> queued = new LinkedBlockingQueue<>();
+        AtomicInteger workers = new AtomicInteger();
+        Queue<Download> started = new ConcurrentLinkedQueue<>();
+        downloader.close();
+        downloader = new Downloader(
+                files,
+                path -> ledger,
+                throttle,
+                new SystemClock(),
+                new DownloadOptionsBuilder().filesPerReplica(3).build(),
+                worker -> {
+                    if (workers.incrementAndGet() == 2) {
+                        started.element().stop();
+                        worker.run();
+                    } else {
+                        queued.add(worker);
+                    }
+                },
+                Runnable::run);
+        started.add(start());
+        Thread first = new Thread(queued.take());
+        first.start();
+        Runnable third = queued.take();
+        await().until(() -> first.getState() == Thread.State.WAITING || !first.isAlive());
+        assertThat(started.element().outcome()).isNotDone();
+        third.run();
+        first.join();
+        assertThat(started.element().outcome()).isDone();
     }
 
     /** B.6. Like a call on a stale mount, the hung one ignores interrupts. */
