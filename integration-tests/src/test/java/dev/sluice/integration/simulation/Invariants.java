@@ -86,6 +86,9 @@ final class Invariants implements ObservedEngines.Observer {
                 throw violated("BallotNeverGoesBack", replica, before.view.ballot() + " -> " + view.ballot());
             }
             if (view.role() != before.view.role()) {
+                if (before.view.isPrimary()) {
+                    cluster.copies().onStepDown(replica);
+                }
                 if (before.view.role() == RoleName.LEARNER && view.role() == RoleName.SECONDARY) {
                     cluster.world().count("learned");
                 }

@@ -87,6 +87,11 @@ final class LoggedCopies {
         return Objects.requireNonNull(replica.view().app()).getMaxReplicaCount() > 1;
     }
 
+    /** A primary that steps down fails its clients' requests. If it is elected again, it inherits their mutations like any other member. */
+    void onStepDown(Replica primary) {
+        proposals.keySet().removeIf(proposal -> proposal.primary == primary);
+    }
+
     /** Called when a primary applies a mutation. If it has proposed that mutation, it acknowledges it now. */
     void requireEnough(Replica primary, long decree) {
         Id id = proposals.get(new Proposal(primary, decree));

@@ -54,6 +54,13 @@ final class SimulationTest {
         assertThat(new Simulation(868548724).run(FAULTY_MS)).isNotEmpty();
     }
 
+    /** With this seed, a primary steps down, is elected again as the only member, and commits the writes that it has failed. */
+    @Test
+    @Tag("long")
+    void aReelectedPrimaryInheritsItsOwnProposals() {
+        assertThat(new Simulation(20270167).run(FAULTY_MS)).isNotEmpty();
+    }
+
     private static void runSeeds(int count) throws InterruptedException {
         Long one = Long.getLong("sluice.seed");
         long first = one == null ? Long.getLong("sluice.seeds.first", 0) : one;
