@@ -21,8 +21,8 @@ public final class Scripts {
         return BLOCK.matcher(text).results().map(block -> block.group(1)).toList();
     }
 
-    public static String containing(String page, String text) throws IOException {
-        return of(page).stream()
+    public static String containing(String pageText, String text) {
+        return in(pageText).stream()
                 .filter(script -> script.contains(text))
                 .findFirst()
                 .orElseThrow();

@@ -73,6 +73,16 @@ public enum Release {
         return Releases.ofFormat(format).resolve(isFirst ? "" : toString()).resolve("Program.java");
     }
 
+    /** A page of the release's manual. */
+    public String page(String name) throws IOException, InterruptedException {
+        Process git = new ProcessBuilder("git", "show", commit + ":docs/" + name)
+                .redirectErrorStream(true)
+                .start();
+        String text = new String(git.getInputStream().readAllBytes(), UTF_8);
+        assertThat(git.waitFor()).as("%s", text).isZero();
+        return text;
+    }
+
     public String classPath() throws IOException, InterruptedException {
         return Releases.joined(jars());
     }

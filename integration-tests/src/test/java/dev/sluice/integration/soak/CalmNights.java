@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.dist.onebox.OneboxProcesses;
 import dev.sluice.integration.manual.Scripts;
 import dev.sluice.integration.redis.RespClient;
+import dev.sluice.integration.released.Release;
 import dev.sluice.testing.Effort;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,12 +23,13 @@ import java.util.stream.IntStream;
 /** The production guide's app with nobody on duty: the manual's script loads it every night, while {@link BusyClient}s use it. */
 final class CalmNights {
     private static final Pattern FAULT_REPORT = Pattern.compile("waiting:|retries after an error");
+    private static final String PAGE = "daily-load.md";
     private static final int QUIET_ENTITIES = 2000;
     private static final int ROUNDS_BEFORE_LOAD = Effort.count(50, 500);
 
     /** Provides {@code sluice} to the script, records its exit codes, and shortens the pauses between the attempts. */
     private static final String PRELUDE = """
-            launcher=("${@:3}")
+            launcher=("${@:4}")
             sluice() { "${launcher[@]}" "$@"; local code=$?; echo $code >> exit-codes; return $code; }
             sleep() { command sleep $(($1 / 60)); }
             """;
@@ -44,11 +46,15 @@ final class CalmNights {
     private final List<BusyClient> clients = List.of(new BusyClient("ada"), new BusyClient("bob"));
     private String classes;
 
+    /** The page from which the job's script is copied. A user has that of the installed release. */
+    private String page;
+
     /** Starts a gateway, and loads the first export. */
     CalmNights(AgingCluster cluster, GuideSetup guide, String classes, Path directory) throws Exception {
         this.cluster = cluster;
         this.guide = guide;
         this.classes = classes;
+        this.page = Release.newest().page(PAGE);
         this.directory = Files.createDirectories(directory);
         gateway = cluster.addGateway();
         gateway.useClasses(classes);
@@ -59,6 +65,7 @@ final class CalmNights {
     /** Upgrades the gateway and the nightly job's machine. */
     void upgrade() throws IOException, InterruptedException {
         classes = OneboxProcesses.OUR_CLASSES;
+        page = Files.readString(Path.of("../docs", PAGE));
         gateway.stop();
         gateway.useClasses(classes);
         gateway.start();
@@ -140,10 +147,11 @@ final class CalmNights {
         List<String> command = new ArrayList<>(List.of(
                 "bash",
                 "-c",
-                PRELUDE + Scripts.containing("daily-load.md", "Usage: load-users"),
+                PRELUDE + Scripts.containing(page, "Usage: load-users"),
                 "load-users",
                 export.toString(),
-                clock.nightBefore(clock.day()).toString()));
+                clock.nightBefore(clock.day()).toString(),
+                String.valueOf(Files.readAllLines(export).size() - 1)));
         command.addAll(Server.launcher(directory.resolve("tmp"), classes));
         Path log = log();
         Path exitCodes = Files.writeString(directory.resolve("exit-codes"), "");
