@@ -37,7 +37,8 @@ import picocli.CommandLine.Spec;
             "backfill: the CPU time of pipelined writes against Kvrocks, with the same rows and memory.",
             "saturated: a replace that keeps the writes of a backfill, on one server, and on three with a fifth of the table.",
             "rollback: a rollback during a backfill of one-byte values, on one server with 32 partitions, against --baseline.",
-            "prefetch: the wait after the build, if an S3 server sends 0.5 MB/s on each connection, against --baseline.",
+            "prefetch: the wait after the build, and the latency of reads during the load, if an S3 server sends 0.5 MB/s on each"
+                    + " connection, against --baseline.",
             "stages: how evenly each stage of a build would spread over 64 CPUs, alone or beside --baseline.",
             "replicas: batches, idle CPU and disk use, and peak memory against the sizing advice, with a fifth of the table in"
                     + " 512 replicas. If ulimit -n is too low for one server, several share the replicas, and the idle cost is their sum.",
@@ -137,13 +138,12 @@ public final class LargeBenchmark implements Callable<Integer> {
         /** Where elapsed time counts, tools have the lowest priority, because they would not share the cores of a real server. */
         int niceness() {
             return switch (this) {
-                case DISK, COLD, KVROCKS, REPLICAS, GROWTH -> 19;
+                case DISK, COLD, KVROCKS, PREFETCH, REPLICAS, GROWTH -> 19;
                 case BACKGROUND,
                         LOADING,
                         BACKFILL,
                         SATURATED,
                         ROLLBACK,
-                        PREFETCH,
                         STAGES,
                         SPACE,
                         NIGHT,

@@ -62,6 +62,8 @@ final class SlowStore implements AutoCloseable {
                 """, port, data.normalize()));
         Path log = directory.resolve("s3.log");
         server = new ProcessBuilder(
+                        "nice", // a real store would not share the cores of a server
+                        "-n19",
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:+UseSerialGC",
                         "-jar",

@@ -57,6 +57,12 @@ public final class Samples implements OpenLoop.Recorder {
         return count;
     }
 
+    public synchronized long countSlowerThan(double limitMs) {
+        return Arrays.stream(latencies, 0, count)
+                .filter(nanos -> ms(nanos) > limitMs)
+                .count();
+    }
+
     /** Returns the statistics of operations scheduled from {@code fromNanos} (inclusive) to {@code untilNanos} (exclusive). */
     public synchronized Figures between(long fromNanos, long untilNanos) {
         Histogram histogram = new Histogram(HIGHEST_NANOS, 3);

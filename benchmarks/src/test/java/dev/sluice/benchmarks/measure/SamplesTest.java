@@ -26,6 +26,14 @@ final class SamplesTest {
     }
 
     @Test
+    void operationAtTheLimitIsNotSlow() {
+        samples.record(ms(0), ms(10), true);
+        samples.record(ms(5), ms(16), true);
+
+        assertThat(samples.countSlowerThan(10)).isEqualTo(1);
+    }
+
+    @Test
     void failuresAreCountedWhereTheyBelong() {
         samples.record(ms(1), ms(2), false);
         samples.record(ms(11), ms(12), true);
