@@ -47,13 +47,15 @@ final class RaftPort {
     /** Several threads, because handlers block on disk I/O. */
     private static final int THREADS = 4;
 
+    private static final long CLOSE_MS_MAX = 5_000;
+
     private final RaftServer server;
     private final InetSocketAddress wanted;
     private final ServerTlsMode tlsPort;
     private final AccessRules access;
     private final EventLoopGroup answering =
             new NioEventLoopGroup(THREADS, new DefaultThreadFactory("sluice-raft-answer", true));
-    private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
+    private final ChannelGroup channels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
     private volatile @Nullable Channel listening;
 
     RaftPort(RaftServer server, InetSocketAddress wanted, ServerTlsMode tlsPort, AccessRules access) {
@@ -72,7 +74,7 @@ final class RaftPort {
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel made) {
-                        connections.add(made);
+                        channels.add(made);
                         RaftFrames.keepAlive(made.config());
                         made.pipeline().addLast(new Sniffer());
                         RaftFrames.addTo(made.pipeline(), RaftNettyServerRequestProto.getDefaultInstance());
@@ -85,6 +87,7 @@ final class RaftPort {
             throw new IOException(
                     "cannot listen on " + wanted + ": " + bound.cause().getMessage(), bound.cause());
         }
+        channels.add(bound.channel());
         listening = bound.channel();
     }
 
@@ -94,12 +97,11 @@ final class RaftPort {
         return open == null ? wanted : (InetSocketAddress) open.localAddress();
     }
 
+    /** The wait is bounded, because Ratis never completes an append that reaches its log while that closes. */
     void close() {
-        Channel open = listening;
-        if (open != null) {
-            open.close().awaitUninterruptibly();
+        if (!channels.close().awaitUninterruptibly(CLOSE_MS_MAX)) {
+            LOG.warn("The Raft port {} no longer waits for a request that began before the shutdown", wanted);
         }
-        connections.close().awaitUninterruptibly();
         answering.shutdownGracefully();
     }
 
