@@ -240,12 +240,11 @@ public final class LeaderGate {
             LOG.info("{} from {}: {}", rpc, caller.remote(), truncateForLog(request));
             reply(answer, responder);
             long patienceMs = header.timeoutMs() * PATIENCE_PERCENT / 100;
-            // A known timeout may be what a repeated attempt has left, and the reply must arrive within it.
-            long waitMsMin = header.knownTimeoutMs() > 0 ? 0 : WAIT_MS_MIN;
-            long waitMs = Math.max(waitMsMin, Math.min(patienceMs, WAIT_MS_MAX));
+            long waitMs = Math.max(WAIT_MS_MIN, Math.min(patienceMs, WAIT_MS_MAX));
             var unused = submit(
                             command.apply(request),
-                            decided -> served.apply(decided, waitMs).thenApply(now -> decided),
+                            decided -> served.apply(decided, PatientRequest.limitWait(responder, waitMs))
+                                    .thenApply(now -> decided),
                             refuse)
                     .whenComplete((decided, unknownOutcome) -> {
                         unanswered.remove(asked);

@@ -34,6 +34,7 @@ final class PatientRequest<R extends TBase<?, ?>> implements Responder<R> {
     private final BiConsumer<RequestHeader, Responder<R>> attempt;
     private final long arrivalMs;
     private final long waitMs;
+    private volatile boolean isRepeated;
 
     PatientRequest(
             MetaLeader leader,
@@ -51,6 +52,20 @@ final class PatientRequest<R extends TBase<?, ?>> implements Responder<R> {
 
     void start() {
         attempt.accept(header, this);
+    }
+
+    /**
+     * Shortens a wait that starts now, so that a repeated attempt is answered within the client's timeout. A first attempt
+     * may outlast a short timeout, because such clients retry to get the same reply.
+     */
+    static long limitWait(Responder<?> responder, long wantedMs) {
+        if (responder instanceof PatientRequest<?> request
+                && request.isRepeated
+                && request.header.knownTimeoutMs() > 0) {
+            long leftMs = request.arrivalMs + request.waitMs - request.leader.nowMs();
+            return Math.max(0, Math.min(wantedMs, leftMs));
+        }
+        return wantedMs;
     }
 
     @Override
@@ -74,11 +89,8 @@ final class PatientRequest<R extends TBase<?, ?>> implements Responder<R> {
         }
         long leftMs = header.timeoutMs() > 0 ? Math.max(1, arrivalMs + header.timeoutMs() - leader.nowMs()) : 0;
         try {
-            attempt.accept(
-                    header.mayWaitLonger()
-                            ? RequestHeader.ofVersion0(header.gpid(), (int) leftMs, 0)
-                            : RequestHeader.toServer((int) leftMs),
-                    this);
+            isRepeated = true;
+            attempt.accept(RequestHeader.toServer((int) leftMs), this);
         } catch (RuntimeException e) {
             LOG.error("Could not process a request", e);
             client.fail(ErrorCode.ERR_UNKNOWN);
