@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 /**
  * Limits how many partitions publish concurrently on a node, across all apps. An ingest costs disk I/O and CPU, and blocks the partition's
  * writes. A publish that only switches generations is not limited, so that all partitions switch at once. Earlier
- * publishes get their turns first, so that the loads of other apps cannot postpone one forever.
+ * publishes get their turns first. A later one takes only turns that those cannot use, because another of their nodes is busy.
  *
  * <p>The decision to publish has already been made for the whole load; this class only spreads the work over time. A partition gets a turn
  * when all its members are staged, and releases it when all have applied the publish. A partition whose members must stage again, are dead
