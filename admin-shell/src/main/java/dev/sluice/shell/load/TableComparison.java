@@ -326,7 +326,7 @@ final class TableComparison {
 
     private static String describeOldFormat(QueryLoadTargetResponse target) {
         return "that needs format version " + FormatFeature.ROW_SAMPLES.since() + ", but the cluster writes "
-                + target.getFormat() + ": finish the upgrade";
+                + target.getFormat() + ": finish the upgrade (see cluster_info)";
     }
 
     private void skip(LoadFailure.Kind kind, String reason) {

@@ -406,6 +406,10 @@ class LoadCommandTest extends LoadCommandFixture {
             run(old, export("a", 1), "--app", app, "--mode=replace", "--force", "-p", "1")
                     .exits(0);
             assertThat(files("bulk_load_info")).hasSize(1);
+            assertThat(run(old, export("b", 1), "--app", app, "--mode=replace", "--min-size=0", "--min-shared=50")
+                            .exits(4)
+                            .err())
+                    .contains("--min-shared cannot compare the rows", "format version 15", "see cluster_info");
         }
     }
 

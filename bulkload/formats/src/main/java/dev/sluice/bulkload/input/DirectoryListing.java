@@ -136,8 +136,8 @@ final class DirectoryListing {
             List<Path> selected = committed.select(directory, entries, directory.equals(input) ? wanted : name -> true);
             if (!directory.equals(input) && selected.contains(directory.resolve(FileSetLocation.INFO_NAME))) {
                 throw new IOException(input + ": contains file sets or app checkpoints, such as " + directory
-                        + ", which need not be the newest: give the directory of one as the only input of sluice load, or restore the newest"
-                        + " checkpoint with restore_app --from");
+                        + ", which need not be the newest: give the directory of one as the only input of sluice load,"
+                        + " or restore the newest checkpoint with restore_app --from");
             }
             for (Path entry : selected) {
                 add(
