@@ -1,6 +1,7 @@
 package dev.sluice.client;
 
 import dev.sluice.common.ErrorCode;
+import dev.sluice.common.FormatFeature;
 import dev.sluice.common.HostPort;
 import dev.sluice.common.Internal;
 import dev.sluice.common.rpc.AdminRpcs;
@@ -218,6 +219,11 @@ public final class StatusQueries {
 
         @Override
         public Optional<BackupItem> checkpoint(AppInfo app) {
+            // A leader without app checkpoints answers ERR_SERVICE_NOT_ACTIVE, which the client would retry.
+            int format = Integer.parseInt(cluster.getOrDefault("format", "1").replaceFirst("\\D.*", ""));
+            if (!FormatFeature.APP_CHECKPOINTS.isIn(format)) {
+                return Optional.empty();
+            }
             return ClientException.await(
                     admin.async().checkpoints().query(app.getAppName(), new QueryBackupStatusRequest(app.getAppId())));
         }
