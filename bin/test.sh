@@ -352,10 +352,13 @@ start_log() {
 
 # Runs one of $soak_part_names as a stage.
 run_soak_part() {
-  local part patterns earlier='' arguments=(-Pbuilt package "${soak_options[@]}")
+  local part patterns earlier='' arguments=(-Pbuilt package "${soak_options[@]}") alone=(-Ponly-integration-tests -Dtest.processes=1)
   case "$1" in
-    extended) run_stage "$1" maven_side_by_side 1 -Pbuilt package -Dsluice.effort=extended -Dgroups=extended ;;
-    calm-nights) run_stage "$1" maven -Ponly-integration-tests "${arguments[@]}" -Dtest.processes=1 -Dgroups=alone ;;
+    extended)
+      run_stage "$1" maven_side_by_side 1 -Pbuilt package -Dsluice.effort=extended -Dgroups=extended -DexcludedGroups=alone
+      run_stage "$1, alone" maven "${alone[@]}" -Pbuilt package -Dsluice.effort=extended '-Dgroups=alone&extended'
+      ;;
+    calm-nights) run_stage "$1" maven "${alone[@]}" "${arguments[@]}" -Dgroups=alone -DexcludedGroups=extended ;;
     mutants) run_stage "$1" mutate_packages ;;
     # Only one month fits into a part.
     month) arguments+=(-Dsluice.seeds=1) ;;

@@ -238,9 +238,10 @@ class TestCommandTest {
 
         assertThat(result.mavenArguments())
                 .contains("-Dtest=ModelTest,!SimulationTest,!PartitionAttackTest,!NewerDataTest")
-                .containsSequence("-Dsluice.effort=extended", "-Dgroups=extended")
+                .containsSequence("-Dsluice.effort=extended", "-Dgroups=extended", "-DexcludedGroups=alone")
+                .contains("-Dgroups=alone&extended")
                 .doesNotContain("-Dgroups=long");
-        assertThat(result.lastLine()).isEqualTo("2 passed, 0 failed, 0 skipped");
+        assertThat(result.lastLine()).isEqualTo("3 passed, 0 failed, 0 skipped");
         for (String wrong : List.of("--soak=", "--soak=model,modle")) {
             assertThat(run(PASSED, 0, wrong).lastLine()).contains(wrong, "calm-nights");
         }

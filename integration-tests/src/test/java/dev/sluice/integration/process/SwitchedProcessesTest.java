@@ -36,8 +36,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** B.40 on real processes. */
+/** B.40 on real processes. It holds only if all replicas switch within a second, and the readers keep every core busy. */
 @Tag("long")
+@Tag("alone")
 @Tag("soak")
 @Tag("extended")
 final class SwitchedProcessesTest {
