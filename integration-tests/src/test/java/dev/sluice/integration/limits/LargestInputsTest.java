@@ -205,10 +205,10 @@ class LargestInputsTest {
                 .setCheckType(CasCheckType.CT_VALUE_NOT_EXIST)
                 .setReturnCheckValue(true);
 
-        assertServed(flood(primary(), 32, Effort.count(1, 2), DataRpcs.BATCH_GET, batchGet(60)));
-        assertServed(flood(primary(), 32, Effort.count(1, 2), DataRpcs.MULTI_GET, multiGet));
-        assertServed(flood(primary(), 32, Effort.count(1, 3), DataRpcs.GET_SCANNER, scan(new byte[] {-1})));
-        assertServed(flood(primary(), 32, Effort.count(20, 50), DataRpcs.CHECK_AND_SET, returnsValue));
+        assertPrimaryServes(32, Effort.count(1, 2), DataRpcs.BATCH_GET, batchGet(60));
+        assertPrimaryServes(32, Effort.count(1, 2), DataRpcs.MULTI_GET, multiGet);
+        assertPrimaryServes(32, Effort.count(1, 3), DataRpcs.GET_SCANNER, scan(new byte[] {-1}));
+        assertPrimaryServes(32, Effort.count(20, 50), DataRpcs.CHECK_AND_SET, returnsValue);
     }
 
     @Test
@@ -241,7 +241,7 @@ class LargestInputsTest {
         MultiGetRequest emptyKeys = new MultiGetRequest().setSortKeys(Collections.nCopies(1 << 20, new Blob()));
         Command emptyArguments = new Command("help", Collections.nCopies(100_000, ""));
 
-        assertServed(flood(primary(), Effort.count(3, 12), 1, DataRpcs.MULTI_GET, emptyKeys));
+        assertPrimaryServes(Effort.count(3, 12), 1, DataRpcs.MULTI_GET, emptyKeys);
         assertThat(flood(meta(), Effort.count(16, 64), 2, AdminRpcs.REMOTE_COMMAND, emptyArguments))
                 .containsOnly(OK);
     }
@@ -252,7 +252,7 @@ class LargestInputsTest {
         byte[] stopKey = new byte[30 * MIB];
         stopKey[0] = -1;
 
-        assertServed(flood(primary(), 40, 1, DataRpcs.GET_SCANNER, scan(stopKey).setBatchSize(1)));
+        assertPrimaryServes(40, 1, DataRpcs.GET_SCANNER, scan(stopKey).setBatchSize(1));
     }
 
     @Test
@@ -387,6 +387,18 @@ class LargestInputsTest {
         } finally {
             executor.shutdownNow();
         }
+    }
+
+    /** Garbage collection can pause the flooded server so much that it is evicted. Its successor is then flooded too. */
+    private <Q extends TBase<?, ?>> void assertPrimaryServes(int connections, int each, Rpc<Q, ?> rpc, Q request)
+            throws Exception {
+        HostPort first = primary();
+        Set<String> errors = flood(first, connections, each, rpc, request);
+        if (errors.contains("ERR_INVALID_STATE")) {
+            await().atMost(PATIENCE).until(() -> !primary().equals(first));
+            errors = flood(primary(), connections, each, rpc, request);
+        }
+        assertServed(errors);
     }
 
     private static void assertServed(Set<String> errors) {
