@@ -155,6 +155,8 @@ final class EligibleReplicasTest {
             dead, log=6 unexamined                 | same
             dead, log=6 unreachable                | same
             log=6 logBallot=2 unexamined, log=6 unexamined, empty | same
+            # No server is healthier, so there is nothing to wait for.
+            log=4 hung, log=6 hung, log=4 hung     | 2
             # A fenced primary has stopped, but has not reported its log.
             fenced log=0, ok                      | 2
             fenced log=0, log=6 logBallot=2, log=6 logBallot=2 | same
