@@ -8,7 +8,9 @@ import dev.sluice.bulkload.load.LoadSource;
 import dev.sluice.bulkload.load.app.AppPhase;
 import dev.sluice.bulkload.load.app.GenerationSizes;
 import dev.sluice.bulkload.load.app.LoadChange;
+import dev.sluice.bulkload.load.app.ManifestPin;
 import dev.sluice.bulkload.load.app.SetSize;
+import dev.sluice.bulkload.load.app.TableSize;
 import dev.sluice.common.ErrorCode;
 import dev.sluice.common.rpc.FormatVersions;
 import dev.sluice.meta.load.ServedData;
@@ -24,6 +26,7 @@ import java.util.stream.LongStream;
  *
  * <pre>
  * 3 replace, 3 merge@2 A    a load, optionally as of hour 2, and of the content A
+ * 3 replace 9 city          a load of a table with 9 records and the column "city", or of 9 "rows" that are no table
  * 3 failed, 3 untimed       a replace that fails, or whose end is not recorded
  * 3 expiring@2 A            a replace whose first TTL ends at hour 4
  * 3 rollback@2              a rollback to the generation of hour 2
@@ -100,16 +103,27 @@ public final class AppStory {
                         null,
                         null);
                 BulkLoadStatus result = verb.equals("failed") ? BulkLoadStatus.BLS_FAILED : BulkLoadStatus.BLS_SUCCEED;
+                long epoch = verb.equals("failed") ? 0 : nowMs;
+                replay(LoadRecord.LoadStarted.of(state, plan, origin(nowMs, verb, thenMs, content)));
+                if (content.matches("\\d+ (city|email|rows)")) {
+                    replay(new LoadRecord.LoadChanged(
+                            appId, nowMs, new LoadChange.ManifestsPinned(List.of(pin(content.split(" ", -1))))));
+                }
                 replay(
-                        LoadRecord.LoadStarted.of(state, plan, origin(nowMs, verb, thenMs, content)),
                         new LoadRecord.LoadChanged(
                                 appId,
                                 nowMs,
                                 new LoadChange.Moved(
-                                        new AppPhase.Ended(result, new LoadError(ErrorCode.ERR_OK, ""), 0))),
+                                        new AppPhase.Ended(result, new LoadError(ErrorCode.ERR_OK, ""), epoch))),
                         new LoadRecord.LoadEndTimed(appId, nowMs, verb.equals("untimed") ? 0 : nowMs + at(0.5)));
             }
         }
+    }
+
+    private static ManifestPin pin(String[] size) {
+        long count = Long.parseLong(size[0]);
+        TableSize table = size[1].equals("rows") ? null : TableSize.counted(count, List.of(size[1]));
+        return new ManifestPin("digest", 1, 100 * count, true, table == null ? count : 2 * count, table);
     }
 
     private static LoadOrigin origin(long nowMs, String verb, long thenMs, String content) {

@@ -10,7 +10,10 @@ import dev.sluice.replica.mutation.Change.Publish;
 import dev.sluice.replica.mutation.Change.RowChange;
 import dev.sluice.wire.bulkload.LoadMode;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * B.30: a load keeps every client write since its as-of time, or changes nothing. The write history must therefore
@@ -127,6 +130,38 @@ final class HistoryRecordsTest {
         RowChange result = merge.ofWrittenKey(write, new EntityOperationLog(PartitionStory.key("")), marker -> false);
 
         assertThat(result.value()).isEqualTo(served.value());
+    }
+
+    /** B.31: a set without TTLs ends the inherited expiry of a kept field, but a merge only if it has the field's entity. */
+    @ParameterizedTest
+    @CsvSource({
+        "false, a=written/50, true,  a=written",
+        "false, a=written,    true,  a=written",
+        "true,  a=written,    true,  a=written",
+        "true,  a=written,    false, a=written/50"
+    })
+    void aSetWithoutTtlsEndsTheExpiryOnlyOfItsOwnEntities(
+            boolean isMerge, String written, boolean hasEntity, String expected) {
+        long timetag = EntityExpiry.inheritedTimetag(0, false, new byte[0]);
+        RecordedWrite write = new RecordedWrite(PartitionStory.row(written, timetag), PartitionStory.at(1), 1, true);
+        RowChange served = PartitionStory.row("a=written/50", timetag);
+        StoredRows incoming = new StoredRows() {
+            @Override
+            public @Nullable RowChange first(byte[] from, byte[] end) {
+                return hasEntity ? PartitionStory.row("a=x", 0) : null;
+            }
+
+            @Override
+            public boolean mayExpire() {
+                return false;
+            }
+        };
+        KeepRule rule = new KeepRule(incoming, (from, end) -> served, isMerge, write.timeMs(), 0, timeMs -> true);
+
+        RowChange result = rule.ofWrittenKey(write, new EntityOperationLog(PartitionStory.key("")), marker -> false);
+
+        assertThat(result.value())
+                .isEqualTo(PartitionStory.row(expected, timetag).value());
     }
 
     /** Starts without knowing when the partition was last written. */
