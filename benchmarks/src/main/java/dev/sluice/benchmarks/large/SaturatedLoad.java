@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -20,6 +19,8 @@ final class SaturatedLoad {
 
     /** The writers stop after this long, so that every rollback ends. */
     private static final long WRITING_MS_MAX = 120_000;
+
+    private record Rollback(double seconds, double longestWriteMs) {}
 
     private SaturatedLoad() {}
 
@@ -63,19 +64,21 @@ final class SaturatedLoad {
     static void compareRollbacks(Workbench bench, RealisticTable data, @Nullable Path jars)
             throws IOException, StoppedException {
         Path export = bench.export(data);
-        BaselineComparison.run(bench, jars, Map.of("redis_gateway.allow_writes", "true"), (ours, theirs) -> {
-            double own = rollBack(ours, export, data);
-            double other = rollBack(theirs, export, data);
+        BaselineComparison.run(bench, jars, BackfillCosts.optionsForWrites(false), (ours, theirs) -> {
+            Rollback own = rollBack(ours, export, data);
+            Rollback other = rollBack(theirs, export, data);
             bench.report(
-                    own / other,
-                    "rollback during writes of one byte ÷ baseline (%.1f s and %.1f s; writes end after %d s)",
-                    own,
-                    other,
+                    own.seconds() / other.seconds(),
+                    "rollback during writes of one byte ÷ baseline (%.1f s and %.1f s; longest write %.0f ms and %.0f ms; writes end after %d s)",
+                    own.seconds(),
+                    other.seconds(),
+                    own.longestWriteMs(),
+                    other.longestWriteMs(),
                     WRITING_MS_MAX / 1000);
         });
     }
 
-    private static double rollBack(LargeCluster cluster, Path export, RealisticTable data)
+    private static Rollback rollBack(LargeCluster cluster, Path export, RealisticTable data)
             throws IOException, StoppedException {
         for (String key : List.of("--key=old-{id}", "--hash-key=id")) {
             cluster.load(
@@ -90,18 +93,21 @@ final class SaturatedLoad {
         }
         Backfill backfill = Backfill.ofNewFlag(cluster.startGateway(), data);
         backfill.writeWhile(count -> count < KEPT_WRITES);
+        backfill.takeLongestWaitMs();
         CompletableFuture<Boolean> end =
                 new CompletableFuture<Boolean>().completeOnTimeout(true, WRITING_MS_MAX, TimeUnit.MILLISECONDS);
         CompletableFuture<Long> writes =
                 CompletableFuture.supplyAsync(() -> backfill.writeWhile(count -> !end.isDone()));
+        double seconds;
         try {
-            return cluster.shell("rollback_bulk_load --app " + Entities.APP + " --keep-writes --watch")
+            seconds = cluster.shell("rollback_bulk_load --app " + Entities.APP + " --keep-writes --watch")
                     .seconds();
         } finally {
             end.complete(true);
             writes.join();
             backfill.verify();
         }
+        return new Rollback(seconds, backfill.takeLongestWaitMs());
     }
 
     private static double replace(LargeCluster cluster, Path set, Instant asOf) throws IOException, StoppedException {
