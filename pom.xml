@@ -31,7 +31,9 @@
   </modules>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
+    <!-- For the modules in the published libraries. They run in the JVMs of other programs, and Spark 3.5 supports no later Java. -->
+    <library.release>17</library.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
@@ -41,7 +43,7 @@
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jedis.version>8.0.2</jedis.version>
     <jackson.version>2.23.1</jackson.version>
-    <jline.version>3.30.17</jline.version>
+    <jline.version>4.7.1</jline.version>
     <jspecify.version>1.0.1</jspecify.version>
     <libthrift.version>0.25.0</libthrift.version>
     <logback.version>1.6.10</logback.version>
@@ -64,13 +66,14 @@
     <archunit.version>1.5.1</archunit.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.4.1</awaitility.version>
+    <!-- 1.10 prints an unrelated message in every test run. -->
     <jqwik.version>1.9.3</jqwik.version>
     <kerby.version>2.1.2</kerby.version>
     <lettuce.version>7.9.0.RELEASE</lettuce.version>
     <mockito.version>5.25.0</mockito.version>
-    <junit.version>5.14.5</junit.version>
+    <junit.version>6.1.3</junit.version>
 
-    <errorprone.version>2.42.0</errorprone.version>
+    <errorprone.version>2.54.0</errorprone.version>
     <nullaway.version>0.14.4</nullaway.version>
     <palantir-format.version>2.103.0</palantir-format.version>
 
@@ -152,7 +155,7 @@
       <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>${assertj.version}</version></dependency>
       <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><version>${awaitility.version}</version></dependency>
       <dependency><groupId>net.jqwik</groupId><artifactId>jqwik</artifactId><version>${jqwik.version}</version></dependency>
-      <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit5</artifactId><version>${archunit.version}</version></dependency>
+      <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit6</artifactId><version>${archunit.version}</version></dependency>
     </dependencies>
   </dependencyManagement>
 
@@ -179,9 +182,9 @@
         <plugin><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version></plugin>
         <!-- 3.2.0 warns about every property when the module common exports its commit. -->
         <plugin><artifactId>maven-antrun-plugin</artifactId><version>3.1.0</version></plugin>
-        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>build-helper-maven-plugin</artifactId><version>3.6.2</version></plugin>
+        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>build-helper-maven-plugin</artifactId><version>3.9.1</version></plugin>
         <plugin>
-          <artifactId>maven-surefire-plugin</artifactId><version>3.6.1</version>
+          <artifactId>maven-surefire-plugin</artifactId><version>3.7.0</version>
           <configuration>
             <argLine>${test.jvm.args}</argLine>
             <!-- Many tests mostly wait for a lease or an election, so test classes are distributed over several JVMs. -->
@@ -240,14 +243,14 @@
     </pluginManagement>
     <plugins>
       <plugin>
-        <artifactId>maven-enforcer-plugin</artifactId><version>3.7.0</version>
+        <artifactId>maven-enforcer-plugin</artifactId><version>3.8.0</version>
         <executions>
           <execution>
             <id>enforce</id><goals><goal>enforce</goal></goals>
             <configuration>
               <rules>
-                <requireMavenVersion><version>[3.8.7,)</version></requireMavenVersion>
-                <requireJavaVersion><version>[17,)</version></requireJavaVersion>
+                <requireMavenVersion><version>[3.10,)</version></requireMavenVersion>
+                <requireJavaVersion><version>[25,)</version></requireJavaVersion>
                 <dependencyConvergence/>
                 <requirePluginVersions/>
                 <banDuplicatePomDependencyVersions/>

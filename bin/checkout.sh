@@ -3,10 +3,25 @@
 # and calls run_in_checkout. Check all scripts with `shellcheck -x -a bin/sluice`.
 # shellcheck disable=SC2154 # bin/sluice sets the variables
 
+# Puts Maven 3.10 or later on PATH. Distributions have older versions, so such a Maven downloads its successor into the user's cache.
 need_maven() {
-  command -v mvn >/dev/null 2>&1 && return
-  can_install || die "Maven 3.8.7 or later is needed: install it (Debian, Ubuntu: apt-get install maven)"
-  install_first_of maven
+  local version=3.10.3 cache=${XDG_CACHE_HOME:-${HOME:-}/.cache}/sluice stage
+  if ! command -v mvn >/dev/null 2>&1; then
+    can_install || die "Maven 3.10 or later is needed: install it, or an older one that downloads it (Debian, Ubuntu: apt-get install maven)"
+    install_package maven
+  fi
+  [[ $(JAVA_HOME=${java%/bin/java} mvn --version 2>/dev/null) =~ Apache\ Maven\ 3\.[0-9]\. ]] || return 0
+  if [ ! -d "$cache/apache-maven-$version" ]; then
+    say "the installed Maven is older than 3.10: downloading Maven $version into $cache"
+    mkdir -p "$cache"
+    stage=$(mktemp -d "$cache/maven.XXXXXX")
+    (cd "$stage" && JAVA_HOME=${java%/bin/java} mvn -B -q org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy \
+      "-Dartifact=org.apache.maven:apache-maven:$version:tar.gz:bin" -DoutputDirectory=. && tar xf ./*.tar.gz &&
+      mv "apache-maven-$version" ..) >&2 || true
+    rm -rf "$stage"
+    [ -d "$cache/apache-maven-$version" ] || die "could not download Maven $version, see above: put Maven 3.10 or later on PATH"
+  fi
+  PATH=$cache/apache-maven-$version/bin:$PATH
 }
 
 # Maven loads the compiler's plugins again for each module, so the C2 JIT compiler would use a core without making the build faster.
@@ -173,8 +188,8 @@ build() {
 }
 
 # Creates a class data sharing archive for `fileset build`, `load` and the shell. The archive is optional, and halves the startup time.
-# Picocli's classes have an old class file version, which -XX:ArchiveClassesAtExit would skip. Newer JDKs number the classes of
-# a list, and refuse two lists with the same numbers.
+# Picocli's classes have an old class file version, which -XX:ArchiveClassesAtExit would skip. Java numbers the classes of
+# a list, and refuses two lists with the same numbers.
 keep_classes() {
   local scratch
   say "preparing a class archive, which makes commands start faster"
@@ -251,7 +266,7 @@ prepare_disk_tools() {
   for program in fio vmtouch; do
     command -v "$program" >/dev/null 2>&1 && continue
     can_install || die "benchmark large needs $program on PATH: install it (Debian, Ubuntu: apt-get install $program)"
-    install_first_of "$program"
+    install_package "$program"
   done
 }
 

@@ -2,7 +2,7 @@
 # Installs the programs that tests need. bin/test.sh sources this file. A test that lacks a program is skipped with a reason that
 # names it, such as "--install=jq" (see the class Programs).
 
-programs_of_ci=(ip nft haproxy chromium faketime kvrocks gcc jq curl openssl pyarrow deltalake pyiceberg promtool valkey redis-cli node)
+programs_of_ci=(ip nft haproxy chromium faketime kvrocks gcc jq curl openssl pyarrow deltalake pyiceberg promtool valkey redis-cli node java)
 programs=("${programs_of_ci[@]}" feast spark debootstrap systemd-nspawn)
 program_cache=${XDG_CACHE_HOME:-${HOME:-}/.cache}/sluice
 
@@ -18,19 +18,20 @@ missing() {
 # Takes a program, and its Debian package if that has another name.
 install_with_apt() {
   if ! has "$1" && can_install; then
-    (install_first_of "${2:-$1}") || true
+    (install_package "${2:-$1}") || true
   fi
   has "$1" || missing "$1" "put it on PATH (Debian, Ubuntu: apt-get install ${2:-$1})"
 }
 
 # Takes a program, a directory of the cache, and conda-forge packages. Each program has its own directory, because versions conflict.
+# The packages must include Python, or the program that $executable names.
 install_with_conda() {
-  local environment=$program_cache/$2
-  if [ ! -x "$environment/bin/python" ] && has micromamba; then
+  local environment=$program_cache/$2 executable=${executable:-python}
+  if [ ! -x "$environment/bin/$executable" ] && has micromamba; then
     say "installing $1 in $environment"
     micromamba create -q -y -p "$environment" -c conda-forge "${@:3}" >&2 || rm -rf "$environment"
   fi
-  [ -x "$environment/bin/python" ] || missing "$1" 'it is installed with micromamba, which must be on PATH'
+  [ -x "$environment/bin/$executable" ] || missing "$1" 'it is installed with micromamba, which must be on PATH'
 }
 
 install_haproxy() {
@@ -42,7 +43,7 @@ install_haproxy() {
 # The tests of disk faults compile a small library, which they preload into real servers.
 install_compiler() {
   if ! has_compiler && can_install; then
-    (install_first_of gcc && install_first_of libc6-dev) || true
+    (install_package gcc && install_package libc6-dev) || true
   fi
   has_compiler || missing gcc "install it with the C library's headers (Debian, Ubuntu: apt-get install gcc libc6-dev)"
 }
@@ -54,8 +55,11 @@ has_compiler() {
 # Node.js, with the Redis clients that read through the gateway.
 install_node() {
   local directory=$program_cache/redis/node
-  install_with_apt npm
-  if [ ! -d "$directory/node_modules/redis" ] && has npm; then
+  if ! has npm || ! node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)'; then
+    missing node 'put Node.js 26 or later, and its npm, on PATH'
+    return
+  fi
+  if [ ! -d "$directory/node_modules/redis" ]; then
     say "installing ioredis and node-redis in $directory"
     npm install --silent --ignore-scripts --no-audit --no-fund --prefix "$directory" ioredis@6.2.0 redis@6.4.0 >&2 || rm -rf "$directory"
   fi
@@ -106,6 +110,7 @@ install_programs() {
       promtool) install_promtool ;;
       redis-cli) install_with_apt redis-cli redis-tools ;;
       node) install_node ;;
+      java) executable=java install_with_conda java java-17 openjdk=17 ;;
       spark)
         (quiet_maven -f bulkload/lake/src/test/writers/pom.xml dependency:build-classpath \
           "-Dmdep.outputFile=$program_cache/lake-spark-classpath.txt") ||

@@ -345,8 +345,6 @@ build_named_tests() {
 start_log() {
   log=$home/target/test.log
   : >"$log"
-  need_java jdk
-  need_maven
   say "Maven's output goes to $log; bin/sluice test --all runs the checkers and the tests of CI"
 }
 
@@ -402,7 +400,7 @@ run_checked_tests() {
 
 run_tests() {
   local mode=--short module='' seed='' target=target status=0 results='' durations='' options=() log='' selects=''
-  local part parts='' named='' major times=$home/target/test-times.tsv
+  local part parts='' named='' times=$home/target/test-times.tsv
   while [ $# -gt 0 ]; do
     case "$1" in
       -h | --help) test_usage && return ;;
@@ -461,12 +459,9 @@ run_tests() {
     say "exploring new seeds; repeat this run with --explore=$seed"
     options+=("-Dsluice.seeds.first=$seed")
   fi
-  if [ "${CI:-}" = true ]; then
-    need_java jdk
-    find_major "$java"
-    # Each JDK adds warnings, which must not keep the tests from running on it.
-    [ "$major" != 17 ] || options+=(-Dmaven.compiler.failOnWarning=true)
-  fi
+  [ "${CI:-}" != true ] || options+=(-Dmaven.compiler.failOnWarning=true)
+  need_java jdk
+  need_maven
   mkdir -p "${times%/*}"
   : >"$times"
   if [ -n "$named" ]; then

@@ -10,6 +10,10 @@
   <artifactId>client</artifactId>
   <name>Sluice: client</name>
 
+  <properties>
+    <maven.compiler.release>${library.release}</maven.compiler.release>
+  </properties>
+
   <dependencies>
     <dependency><groupId>dev.sluice</groupId><artifactId>common</artifactId></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>thrift-idl</artifactId></dependency>

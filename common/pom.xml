@@ -10,6 +10,10 @@
   <artifactId>common</artifactId>
   <name>Sluice: values, config, RPC, commands</name>
 
+  <properties>
+    <maven.compiler.release>${library.release}</maven.compiler.release>
+  </properties>
+
   <dependencies>
     <dependency><groupId>dev.sluice</groupId><artifactId>thrift-idl</artifactId></dependency>
     <dependency><groupId>org.apache.thrift</groupId><artifactId>libthrift</artifactId></dependency>

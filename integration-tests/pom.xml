@@ -47,7 +47,7 @@
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
     <dependency><groupId>org.apache.hadoop</groupId><artifactId>hadoop-client-minicluster</artifactId><version>${hadoop.version}</version><scope>test</scope></dependency>
-    <dependency><groupId>com.github.siom79.japicmp</groupId><artifactId>japicmp</artifactId><version>0.27.0</version><scope>test</scope>
+    <dependency><groupId>com.github.siom79.japicmp</groupId><artifactId>japicmp</artifactId><version>1.1.0</version><scope>test</scope>
       <!-- Needed only for reports, which these tests do not write. -->
       <exclusions>
         <exclusion><groupId>jakarta.xml.bind</groupId><artifactId>*</artifactId></exclusion>
@@ -59,7 +59,7 @@
     <dependency><groupId>io.lettuce</groupId><artifactId>lettuce-core</artifactId><version>${lettuce.version}</version><scope>test</scope></dependency>
     <dependency><groupId>io.netty</groupId><artifactId>netty-pkitesting</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.apache.kerby</groupId><artifactId>kerb-simplekdc</artifactId><version>${kerby.version}</version><scope>test</scope></dependency>
-    <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit5</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit6</artifactId><scope>test</scope></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>common</artifactId><classifier>testing</classifier><scope>test</scope></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-core</artifactId><classifier>testing</classifier><scope>test</scope></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>meta-server</artifactId><classifier>testing</classifier><scope>test</scope></dependency>

@@ -11,6 +11,7 @@
   <name>Sluice: wire messages</name>
 
   <properties>
+    <maven.compiler.release>${library.release}</maven.compiler.release>
     <thrift.home>${project.build.directory}/thrift-compiler</thrift.home>
     <thrift.source>${project.basedir}/src/main/thrift</thrift.source>
     <thrift.out>${project.build.directory}/generated-sources/thrift</thrift.out>

@@ -6,9 +6,6 @@ on:
   pull_request:
   workflow_call:
     inputs:
-      java:
-        type: string
-        default: '17'
       soak-part:
         description: Runs this part of a soak with new seeds, instead of the tests of CI.
         type: string
@@ -19,7 +16,7 @@ permissions:
 
 # In a call, github.workflow is the caller's name. The group must differ from the caller's, and from those of its other calls.
 concurrency:
-  group: ci-${{ github.workflow }}-${{ github.ref }}-${{ inputs.java }}-${{ inputs.soak-part }}
+  group: ci-${{ github.workflow }}-${{ github.ref }}-${{ inputs.soak-part }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
@@ -29,7 +26,7 @@ jobs:
     timeout-minutes: ${{ inputs.soak-part && 240 || 90 }}
     # Debian 12 with Git and npm. The tests install Debian packages, create network namespaces and kill process trees.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged --init --shm-size=1g
     steps:
       - uses: actions/checkout@v7
@@ -40,7 +37,7 @@ jobs:
       - uses: actions/setup-java@v6
         with:
           distribution: temurin
-          java-version: ${{ inputs.java || '17' }}
+          java-version: 25
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
@@ -66,7 +63,7 @@ jobs:
       - uses: actions/upload-artifact@v7
         if: failure() || cancelled()
         with:
-          name: test-reports-${{ inputs.soak-part || 'ci' }}-jdk-${{ inputs.java || '17' }}
+          name: test-reports-${{ inputs.soak-part || 'ci' }}
           path: |
             **/target/surefire-reports
             server-logs.tar.gz

@@ -28,7 +28,7 @@ jobs:
       - uses: actions/setup-java@v6
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
       - name: Build the packages
         run: .ci/release "$GITHUB_REF_NAME"
       - uses: actions/upload-artifact@v7

@@ -34,8 +34,6 @@ jobs:
       fail-fast: false
       matrix:
         part: ${{ fromJSON(needs.parts.outputs.names) }}
-        java: ['17', '21', '25']
     uses: ./.github/workflows/ci.yml
     with:
-      java: ${{ matrix.java }}
       soak-part: ${{ matrix.part }}

@@ -11,6 +11,7 @@
   <name>Sluice: bulk load core</name>
 
   <properties>
+    <maven.compiler.release>${library.release}</maven.compiler.release>
     <test.processes>2</test.processes>
   </properties>
 

@@ -11,6 +11,10 @@
   <name>Sluice: file set library</name>
   <description>Packages core and formats as the published artifact sluice-filesets. It has no sources.</description>
 
+  <properties>
+    <maven.compiler.release>${library.release}</maven.compiler.release>
+  </properties>
+
   <dependencies>
     <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-core</artifactId></dependency>
     <dependency><groupId>dev.sluice</groupId><artifactId>bulkload-formats</artifactId></dependency>

@@ -12,6 +12,7 @@
   <description>Parses inputs into rows, and exports file sets. Servers do not depend on this module.</description>
 
   <properties>
+    <maven.compiler.release>${library.release}</maven.compiler.release>
     <test.processes>2</test.processes>
   </properties>
 

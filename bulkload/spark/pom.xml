@@ -11,6 +11,7 @@
   <name>Sluice: file sets from Spark</name>
 
   <properties>
+    <maven.compiler.release>${library.release}</maven.compiler.release>
     <spark.version>3.5.10</spark.version>
     <spark.rocksdb.version>8.3.2</spark.rocksdb.version>
   </properties>

@@ -12,12 +12,12 @@
   <description>Runs the tests of the Spark module on Spark 4, against the published jar, which is compiled for Spark 3.5.</description>
 
   <properties>
-    <spark.version>4.0.5</spark.version>
+    <spark.version>4.3.0</spark.version>
     <!-- The versions that this Spark was built with. -->
-    <jackson.version>2.18.6</jackson.version>
-    <netty.version>4.1.118.Final</netty.version>
+    <jackson.version>2.21.2</jackson.version>
+    <netty.version>4.2.13.Final</netty.version>
     <rocksdb.version>9.8.4</rocksdb.version>
-    <zstd.version>1.5.6-9</zstd.version>
+    <zstd.version>1.5.7-7</zstd.version>
     <!-- The Spark module checks the same sources, and Spark's dependencies do not converge. -->
     <checkers>-proc:none</checkers>
     <enforcer.skip>true</enforcer.skip>

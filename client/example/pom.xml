@@ -7,7 +7,7 @@
   <version>1</version>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- Where `bin/sluice package maven` put the client; your own repository, once you have uploaded it there. -->
     <sluice.repository>file://${project.basedir}/../../dist/target/maven</sluice.repository>

@@ -17,10 +17,11 @@ public final class DefaultPropertyTimeout implements AroundTryHook {
     }
 
     @Override
+    @SuppressWarnings("FutureReturnValueIgnored")
     public TryExecutionResult aroundTry(TryLifecycleContext context, TryExecutor attempt, List<Object> parameters) {
         Thread thread = Thread.currentThread();
         CompletableFuture<Boolean> isInTime = new CompletableFuture<>();
-        var unused = isInTime.orTimeout(10, TimeUnit.MINUTES).exceptionally(timeout -> {
+        isInTime.orTimeout(10, TimeUnit.MINUTES).exceptionally(timeout -> {
             thread.interrupt();
             return false;
         });

@@ -34,6 +34,11 @@ public final class Programs {
                 System.getenv("PYARROW_PYTHON"), () -> cached("pyarrow", "pyarrow/bin/python"));
     }
 
+    /** Returns the launcher of the oldest Java on which the published libraries run. */
+    public static String oldestJava() {
+        return cached("java", "java-17/lib/jvm/bin/java");
+    }
+
     public static Optional<Path> findOnPath(String file) {
         return Stream.of(System.getenv("PATH").split(File.pathSeparator, -1))
                 .map(directory -> Path.of(directory, file))

@@ -159,7 +159,7 @@ final class Shell {
             commands.addSubcommand(line);
             specs.add(line.getCommandSpec());
         }
-        topics.computeIfAbsent(topic, unused -> new ArrayList<>()).addAll(specs);
+        topics.computeIfAbsent(topic, _ -> new ArrayList<>()).addAll(specs);
         return specs;
     }
 

@@ -61,7 +61,7 @@ class AsyncAdminClientTest {
     private final AsyncAdminClient admin = client.adminAsync();
 
     /** A method name and a sample invocation. */
-    private record Call(String method, Function<AsyncAdminClient, CompletableFuture<?>> start) {
+    record Call(String method, Function<AsyncAdminClient, CompletableFuture<?>> start) {
         @Override
         public String toString() {
             return method;

@@ -37,7 +37,7 @@ class HedgedReadTest {
             .filter(server -> !server.equals(primary))
             .toList();
 
-    private enum Fault {
+    enum Fault {
         KILLED,
         PAUSED,
         PAUSED_WITH_A_SECONDARY,

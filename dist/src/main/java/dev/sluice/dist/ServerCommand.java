@@ -81,7 +81,7 @@ abstract class ServerCommand implements Callable<Integer> {
         Signals.register("TERM", () -> System.exit(0));
         Running running = start(config);
         ServerShutdown end = ServerShutdown.of(running.server());
-        var unused = running.failed()
+        var _ = running.failed()
                 .whenComplete((nothing, failure) -> end.onSelfShutdown(failure == null ? 0 : exitCode(failure)));
         if (endWithParent) {
             watchParent();

@@ -30,7 +30,7 @@ class LauncherTest {
     private static final String JAVA = """
             #!/bin/sh
             case "$1" in
-              -XshowSettings*) echo '    java.specification.version = 17' ;;
+              -XshowSettings*) echo '    java.specification.version = 25' ;;
               *)
                 for word; do
                   case "$word" in
@@ -55,7 +55,7 @@ class LauncherTest {
     @TempDir
     Path home;
 
-    /** Java 17 decodes file names using the locale, which is ASCII under a service manager. */
+    /** Java decodes file names using the locale, which is ASCII under a service manager. */
     @Test
     void javaRunsWithUtf8Locale() throws Exception {
         assertThat(run("fileset", Map.of())).startsWith("účty, locale 'C.UTF-8'");
@@ -125,7 +125,7 @@ class LauncherTest {
     @Test
     void javaIsOnlyGivenClassesThatFit() throws Exception {
         Path release = Files.createDirectories(home.resolve("jre")).resolve("release");
-        Files.writeString(release, "JAVA_VERSION=\"17.0.15\"\n");
+        Files.writeString(release, "JAVA_VERSION=\"25.0.3\"\n");
         Path jars = Files.createDirectories(home.resolve("dist/target/lib"));
         Path classes = Files.createFile(home.resolve("dist/target/fileset.jsa"));
         Files.copy(release, home.resolve("dist/target/fileset.jsa.release"));
@@ -136,7 +136,7 @@ class LauncherTest {
         assertThat(run("fileset", Map.of())).as("newer jars").contains("classes ''");
 
         Files.setLastModifiedTime(classes, FileTime.fromMillis(2000));
-        Files.writeString(release, "JAVA_VERSION=\"17.0.16\"\n");
+        Files.writeString(release, "JAVA_VERSION=\"25.0.4\"\n");
         assertThat(run("fileset", Map.of())).as("a newer Java").contains("classes ''");
     }
 
@@ -265,7 +265,7 @@ class LauncherTest {
         Path parent = home;
         home = parent.resolve("a b*$x;'\"%#");
         Path release = Files.createDirectories(home.resolve("jre")).resolve("release");
-        Files.writeString(release, "JAVA_VERSION=\"17.0.15\"\n");
+        Files.writeString(release, "JAVA_VERSION=\"25.0.3\"\n");
         Files.setLastModifiedTime(Files.createDirectories(home.resolve("dist/target/lib")), FileTime.fromMillis(0));
         Path classes = Files.createFile(home.resolve("dist/target/fileset.jsa"));
         Files.copy(release, home.resolve("dist/target/fileset.jsa.release"));
@@ -282,12 +282,21 @@ class LauncherTest {
         }
     }
 
-    /** Older JVMs fail to start with these flags. */
     @Test
-    void nativeAccessIsEnabledOnlyOnJvmsThatWarn() throws Exception {
-        assertThat(run("shell", Map.of())).contains("access ''");
+    void anOlderJavaIsPassedOverForTheNextCandidate() throws Exception {
+        Path newer = Files.createDirectories(home.resolve("newer/bin")).resolve("java");
+        Files.writeString(newer, "#!/bin/sh\necho newer\n");
+        Files.setPosixFilePermissions(newer, PosixFilePermissions.fromString("rwxr-xr-x"));
+        Files.writeString(home.resolve("newer/release"), "JAVA_VERSION=\"26\"\n");
+        Map<String, String> path = Map.of("PATH", newer.getParent() + ":" + System.getenv("PATH"));
+        assertThat(run("version", path)).startsWith("účty");
 
-        Files.writeString(home.resolve("jre/release"), "JAVA_VERSION=\"25\"\n");
+        Files.writeString(home.resolve("jre/release"), "JAVA_VERSION=\"24.0.2\"\n");
+        assertThat(run("version", path)).isEqualTo("newer\n");
+    }
+
+    @Test
+    void nativeAccessIsEnabled() throws Exception {
         assertThat(run("shell", Map.of("SLUICE_JAVA_OPTIONS", "-Xmx77m")))
                 .contains("--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow");
     }

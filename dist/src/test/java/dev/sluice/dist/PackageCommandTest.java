@@ -22,12 +22,13 @@ class PackageCommandTest {
             touch checkout/{LICENSE,NOTICE,README.md,CHANGELOG.md,CONTRIBUTING.md,SECURITY.md}
             echo '  <version>1.0</version>' >checkout/pom.xml
             echo aaa >checkout/commit
-            echo 'JAVA_VERSION="17"' >tools/release
+            echo 'JAVA_VERSION="25"' >tools/release
             printf '#!/bin/sh\\necho "$@"\\n' | tee tools/bin/java >tools/bin/javac
             echo '#!/bin/sh' >checkout/dist/src/archive/repack
             echo 'test ! -e unlicensed && echo "$2 $3" | tee "$4/THIRD-PARTY-LICENSES" >"$4/bom.cdx.json"' >checkout/packaging/describe
             cat >tools/bin/mvn <<'END'
             #!/bin/bash
+            [ "$1" != --version ] || exec echo 'Apache Maven 3.10.0'
             echo "$*" >arguments
             echo '[INFO] Building Sluice: common 1.0     [2/9]'
             mkdir -p dist/target/lib packaging/target common/target/classes/dev/sluice/common/command
@@ -59,6 +60,25 @@ class PackageCommandTest {
     @BeforeEach
     void makeCheckout() throws Exception {
         run(CHECKOUT);
+    }
+
+    @Test
+    void anOlderMavenDownloadsItsSuccessorOnce() throws Exception {
+        run("""
+                mkdir -p apache-maven-3.10.3/bin
+                cp tools/bin/mvn apache-maven-3.10.3/bin
+                cat >tools/bin/mvn <<END
+                #!/bin/bash
+                [ "\\$1" != --version ] || exec echo 'Apache Maven 3.9.16'
+                tar czf maven.tar.gz -C "$PWD" apache-maven-3.10.3
+                END
+                """);
+        String build = "XDG_CACHE_HOME=$PWD/cache checkout/bin/sluice package tar";
+
+        assertThat(run("mv apache-maven-3.10.3 away; ! " + build + " && mv away apache-maven-3.10.3"))
+                .contains("could not download Maven 3.10.3");
+        assertThat(run(build)).contains("downloading Maven", "sluice-1.0.tar.gz");
+        assertThat(run(build)).doesNotContain("downloading Maven").contains("sluice-1.0.tar.gz");
     }
 
     @Test

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs {@code bin/sluice test} with a script in Maven's place, which prints its arguments and leaves a prepared report. */
 @Tag("process")
@@ -43,7 +43,6 @@ class TestCommandTest {
     private Path home;
 
     private boolean isCi;
-    private String javaHome = System.getProperty("java.home");
 
     private record Result(int code, List<String> lines, List<String> log) {
         String lastLine() {
@@ -78,6 +77,7 @@ class TestCommandTest {
                 "promtool",
                 "apt-get",
                 "micromamba",
+                "node",
                 "npm",
                 "redis-cli")) {
             script(program, "");
@@ -375,19 +375,15 @@ class TestCommandTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"true, 17, true", "true, 21, false", "true, 25, false", "false, 17, false"})
-    void warningsAreErrorsOnlyInCiOnTheOldestJdk(boolean ci, int jdk, boolean areErrors) throws Exception {
+    @ValueSource(booleans = {true, false})
+    void warningsAreErrorsOnlyInCi(boolean ci) throws Exception {
         isCi = ci;
-        javaHome = home.toString();
-        Files.writeString(home.resolve("release"), "JAVA_VERSION=\"" + jdk + ".0.1\"\n");
-        script("java", "");
-        script("javac", "");
 
         Result result = run(PASSED, 0, "-pl", "common");
 
         assertThat(result.code).isZero();
         assertThat(result.mavenArguments().contains("-Dmaven.compiler.failOnWarning=true"))
-                .isEqualTo(areErrors);
+                .isEqualTo(ci);
     }
 
     @Test
@@ -413,7 +409,7 @@ class TestCommandTest {
         script("mvn", """
                 echo "mvn $*"
                 case "$*" in
-                  *-DskipTests*) exit ;;
+                  --version | *-DskipTests*) exit ;;
                   *,mutants*) reports=target/mutants/a; cp report $reports/mutations.csv ;;
                   *-Pquick*) reports=common/target/quick/surefire-reports ;;
                   *) reports=common/target/surefire-reports ;;
@@ -430,7 +426,7 @@ class TestCommandTest {
         ProcessBuilder builder =
                 new ProcessBuilder(command).directory(home.toFile()).redirectErrorStream(true);
         builder.environment().put("PATH", home.resolve("bin") + ":" + System.getenv("PATH"));
-        builder.environment().put("JAVA_HOME", javaHome);
+        builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
         builder.environment().put("CI", String.valueOf(isCi));
         builder.environment().put("XDG_CACHE_HOME", home.resolve("cache").toString());
         Path log = Files.writeString(

@@ -26,7 +26,7 @@ final class ClusterIdInitializer implements StateListener {
     public void onLeading(long term, MetaState state) {
         if (state.clusterId().isEmpty()) {
             String id = UUID.randomUUID().toString();
-            var unused = leader.submit((now, wallMs) -> now.clusterId().isEmpty()
+            var _ = leader.submit((now, wallMs) -> now.clusterId().isEmpty()
                             ? Decision.record(id, new ClusterCreated(id, wallMs, level))
                             : Decision.reply(now.clusterId()))
                     .whenComplete((created, failure) -> {

@@ -69,7 +69,7 @@ class GroupFoundingTest {
             choosePorts();
             MetaServer founder = start(0);
             await().atMost(60, SECONDS).until(() -> {
-                var unused = join(rpc, founder, ports.get(1), "7:" + processes.get(0));
+                var _ = join(rpc, founder, ports.get(1), "7:" + processes.get(0));
                 return join(rpc, founder, ports.get(2), "7:" + processes.get(1))
                         .path("cofounder")
                         .asBoolean();

@@ -96,7 +96,7 @@ final class Batch implements Reads {
     }
 
     /** One command of the connection; {@code EXEC} counts as one. */
-    private static final class Entry {
+    static final class Entry {
         private final int index;
         private final int firstSlot;
         private final long deadlineMs;
@@ -117,7 +117,7 @@ final class Batch implements Reads {
     }
 
     /** The place for the result of one read. */
-    private class Slot<T> implements Supplier<T>, Interest {
+    class Slot<T> implements Supplier<T>, Interest {
         final Entry entry = entries.get(entries.size() - 1);
 
         @Nullable
@@ -228,7 +228,7 @@ final class Batch implements Reads {
         void start() {
             CompletableFuture<@Nullable T> running = CompletableFuture.completedFuture(this)
                     .thenCompose(slot -> isWanted() ? read.apply(this) : CompletableFuture.completedFuture(null));
-            var unused = running.whenComplete((value, failure) -> worker.execute(() -> {
+            var _ = running.whenComplete((value, failure) -> worker.execute(() -> {
                 startCall();
                 if (failure != null) {
                     fail(failure);

@@ -94,7 +94,7 @@ final class ReadinessProbes implements AutoCloseable {
         }
         // Counted from the request, because reports are most urgent when the links are slow.
         long nextMs = loop.nowMs() + LEADER_GAP_MS;
-        var unused = clusterInfo
+        var _ = clusterInfo
                 .apply(request)
                 .whenComplete((info, failure) -> loop.execute(() -> {
                     loop.schedule(Math.max(0, nextMs - loop.nowMs()), this::askLeader);
@@ -154,7 +154,7 @@ final class ReadinessProbes implements AutoCloseable {
     }
 
     private void probe(RpcClient rpc, HostPort server, String padding, ServerLink link, Consumer<Boolean> onEnd) {
-        var unused = rpc.call(
+        var _ = rpc.call(
                         server,
                         AdminRpcs.QUERY_META_LEADER,
                         RequestHeader.toServer(TIMEOUT_MS),

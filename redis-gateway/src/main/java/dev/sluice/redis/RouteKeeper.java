@@ -40,7 +40,7 @@ final class RouteKeeper implements AutoCloseable {
     }
 
     private void refresh() {
-        var unused = routes.refresh(onlyApp)
+        var _ = routes.refresh(onlyApp)
                 .whenComplete((current, failure) -> loop.execute(() -> {
                     loop.schedule(REFRESH_MS, this::refresh);
                     if (failure == null) {

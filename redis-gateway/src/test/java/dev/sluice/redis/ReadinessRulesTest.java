@@ -29,7 +29,7 @@ final class ReadinessRulesTest {
     private long graceMs = 5_000;
     private long nowMs;
 
-    private interface Network {
+    interface Network {
         boolean passes(long atMs, boolean isLarge);
     }
 

@@ -50,19 +50,9 @@ public final class ConsoleCheck {
     }
 
     /** True if standard input and output are a terminal. */
-    // Since Java 22 a console can exist without a terminal; Console.isTerminal() tells the two cases apart.
-    @SuppressWarnings("SystemConsoleNull")
+    @SuppressWarnings("SystemConsoleNull") // Java 25 returns null without a terminal
     public static boolean isTerminal() {
         Console console = System.console();
-        if (console == null) {
-            return false;
-        }
-        try {
-            return (boolean) Console.class.getMethod("isTerminal").invoke(console);
-        } catch (NoSuchMethodException e) {
-            return true;
-        } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("cannot determine whether the console is a terminal", e);
-        }
+        return console != null && console.isTerminal();
     }
 }

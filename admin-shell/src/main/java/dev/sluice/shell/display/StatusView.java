@@ -9,6 +9,7 @@ import dev.sluice.common.status.Slots;
 import dev.sluice.common.view.CountFormat;
 import java.time.ZoneId;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -179,7 +180,7 @@ public record StatusView(ClusterStatus status, Screen screen, ZoneId zone) {
                             all.size() - count, (isNotable.test(ordered.get(count)) ? "more " : "healthy ") + noun)
                     + "; 'sluice status | less' lists all"));
         }
-        return lines;
+        return Collections.unmodifiableList(lines);
     }
 
     private boolean hasFailed(AppSummary app) {

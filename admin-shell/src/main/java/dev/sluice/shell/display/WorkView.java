@@ -115,7 +115,7 @@ public final class WorkView implements Consumer<Progress> {
         if (shown.size() < all.size()) {
             lines.add(screen.cut("  and " + (all.size() - shown.size()) + " servers that are at least as far"));
         }
-        return lines;
+        return Collections.unmodifiableList(lines);
     }
 
     private static List<List<String>> rows(List<Progress.Server> servers, Screen screen, int stripWidth) {

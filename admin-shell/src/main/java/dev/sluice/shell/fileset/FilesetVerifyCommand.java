@@ -211,7 +211,7 @@ final class FilesetVerifyCommand implements Callable<Integer> {
                 limits.add(partition, manifest);
                 if (hasManifestCopies) {
                     // A checkpoint has a second copy of each manifest, which hides damage to the first.
-                    var unused = opened.source().partition(partition).readManifest();
+                    var _ = opened.source().partition(partition).readManifest();
                 }
                 List<Path> paths = copies.fetch(partition, new Manifest(all), stop);
                 boolean isRight = true;

@@ -222,7 +222,7 @@ public final class InputOptions {
         for (Path input : inputs) {
             if (StoreFileSystem.isRemote(input) && !Files.notExists(input)) {
                 // Later checks would take a denied or failed request for a missing file.
-                var unused = Files.size(input);
+                var _ = Files.size(input);
             }
         }
         InputVersion version;
@@ -421,7 +421,7 @@ public final class InputOptions {
         }
         try {
             long seconds = new ExpiryParser().ttlSeconds(0, text);
-            var unused = RowExpiry.expireTs(0, seconds, new SystemClock().wallMs());
+            var _ = RowExpiry.expireTs(0, seconds, new SystemClock().wallMs());
             return seconds;
         } catch (BadRowException e) {
             throw new IllegalArgumentException("--ttl-seconds: " + e.row().reason(), e);

@@ -67,7 +67,7 @@ final class PrefetchHints implements AutoCloseable {
         }
         if (sender == null) {
             sender = Executors.newSingleThreadScheduledExecutor(Daemons.named("prefetch-hints"));
-            var unused = sender.scheduleWithFixedDelay(() -> send(renewal), RENEW_MS, RENEW_MS, TimeUnit.MILLISECONDS);
+            var _ = sender.scheduleWithFixedDelay(() -> send(renewal), RENEW_MS, RENEW_MS, TimeUnit.MILLISECONDS);
         }
         unsent.add(new Finished(file, partition));
         sender.execute(this::sendFiles);

@@ -134,7 +134,7 @@ record RunFileSetWriter(
     /** Compares every file with the checksum in its manifest. */
     void verify(FileSetSource source, BulkLoadInfo info) throws SourceException, IOException, StoppedException {
         AtomicLong bytes = new AtomicLong();
-        var unused = EachPartition.map(info.partitionCount(), i -> {
+        var _ = EachPartition.map(info.partitionCount(), i -> {
             StoredFileVerifier verifier =
                     new StoredFileVerifier(TransferThrottle.unlimited(new SystemClock()), terminal.stop());
             for (SstFile file : source.readManifest(info, i).files()) {
@@ -154,7 +154,7 @@ record RunFileSetWriter(
         AtomicLong bytes = new AtomicLong();
         // A store's writer would hold a whole part in memory for each partition.
         Path temporary = GroupAccess.createDirectories(runs.temporaryDirectory(run));
-        var unused = EachPartition.map(info.partitionCount(), i -> {
+        var _ = EachPartition.map(info.partitionCount(), i -> {
             Path local = temporary.resolve("copy-" + i);
             PartitionSource partition = source.partition(i);
             Manifest manifest = source.readManifest(info, i);

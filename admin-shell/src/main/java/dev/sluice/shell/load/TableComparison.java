@@ -90,7 +90,7 @@ final class TableComparison {
                 LoadTargets.sample(table.withTimeoutMs(OPTIONAL_TIMEOUT_MS), 0, 0);
         try {
             if (settings.minSharedPercent().isPresent()) {
-                var unused = ClientException.await(probe);
+                var _ = ClientException.await(probe);
             }
         } catch (ClientException e) {
             // Any other fault may have passed after the build.

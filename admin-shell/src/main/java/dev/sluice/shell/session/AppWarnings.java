@@ -56,7 +56,7 @@ public record AppWarnings(AdminClient admin, String app, Consumer<String> warn) 
     public void checkEnvs(Map<String, String> envs) {
         envs.forEach((name, value) -> {
             try {
-                var unused = new LoadTargets(admin).query(new QueryLoadTargetRequest(app).setEnvs(Map.of(name, value)));
+                var _ = new LoadTargets(admin).query(new QueryLoadTargetRequest(app).setEnvs(Map.of(name, value)));
             } catch (ClientException e) {
                 warn.accept(
                         e.error() == ErrorCode.ERR_INVALID_PARAMETERS

@@ -220,7 +220,7 @@ final class StubbedCluster implements StateListener {
     private <Q extends TBase<?, ?>, R extends TBase<?, ?>> void callLeader(
             Rpc<Q, R> rpc, Q request, Function<R, WireErrorCode> errorOf) {
         StringBuilder answer = new StringBuilder();
-        var unused = administrator
+        var _ = administrator
                 .call(META, rpc, RequestHeader.toServer(TIMEOUT_MS), request)
                 .whenComplete((reply, failure) -> answer.append(
                         reply == null

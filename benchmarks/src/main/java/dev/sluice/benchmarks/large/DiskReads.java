@@ -124,15 +124,13 @@ final class DiskReads {
             done.complete(null);
             return;
         }
-        var unused = Selection.ONE
-                .readAsync(table, data, keys.nextInt(data.count()))
-                .whenComplete((nanos, error) -> {
-                    if (error != null) {
-                        done.completeExceptionally(error);
-                    } else {
-                        readUntilNoneLeft(left, keys, done);
-                    }
-                });
+        var _ = Selection.ONE.readAsync(table, data, keys.nextInt(data.count())).whenComplete((nanos, error) -> {
+            if (error != null) {
+                done.completeExceptionally(error);
+            } else {
+                readUntilNoneLeft(left, keys, done);
+            }
+        });
     }
 
     /** Reads the server's own files at random, past the page cache. */

@@ -27,7 +27,7 @@ final class LimitedDisks implements AutoCloseable {
 
     LimitedDisks(Workbench bench) {
         this.bench = bench;
-        var unused = sampler.scheduleWithFixedDelay(
+        var _ = sampler.scheduleWithFixedDelay(
                 () -> peaks.replaceAll((disk, peak) -> Math.max(peak, usedBytes(disk))),
                 0,
                 INTERVAL_MS,

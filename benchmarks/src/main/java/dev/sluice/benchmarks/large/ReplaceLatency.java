@@ -45,7 +45,7 @@ final class ReplaceLatency {
         OpenLoop.Operation read = done -> {
             // Scatters the popular entities over the files.
             int entity = (int) (ranks.next(random) * RealisticTable.SHUFFLE % data.count());
-            var unused = Selection.TWO
+            var _ = Selection.TWO
                     .readAsync(table, data, entity)
                     .whenComplete((nanos, error) -> done.done(error == null));
         };

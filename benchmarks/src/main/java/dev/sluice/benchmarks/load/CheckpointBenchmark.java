@@ -248,7 +248,7 @@ public final class CheckpointBenchmark implements Callable<Integer> {
         long until = start + seconds * 1_000_000_000L;
         while (System.nanoTime() < until) {
             free.acquireUninterruptibly();
-            var unused = operation.apply(random.nextLong(rows.rows())).whenComplete((result, failure) -> {
+            var _ = operation.apply(random.nextLong(rows.rows())).whenComplete((result, failure) -> {
                 if (failure == null) {
                     done.incrementAndGet();
                 } else {

@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 public final class Output {
     private Output() {}
 
+    @SuppressWarnings("AnnotateFormatMethod")
     public static String text(String format, @Nullable Object... arguments) {
         return String.format(Locale.ROOT, format, arguments);
     }

@@ -1,6 +1,7 @@
 package dev.sluice.common.config;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.IntUnaryOperator;
@@ -47,7 +48,7 @@ record IniValue(String text, boolean isCut) {
             elements.add(element.group().replace("\n", mask("\n")));
             String after = rest.substring(element.end()).strip();
             if (after.isEmpty() || after.startsWith("#") || after.startsWith(";")) {
-                return elements;
+                return Collections.unmodifiableList(elements);
             }
             rest = after.substring(1).strip();
             if (!after.startsWith(",") || !isQuoted(rest)) {

@@ -3,6 +3,7 @@ package dev.sluice.common.config;
 import dev.sluice.common.text.ControlCharacters;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -173,6 +174,6 @@ public final class Settings {
         String prefix = option.kindPrefix();
         List<Option<?>> named = new ArrayList<>();
         config.names(prefix.substring(0, prefix.length() - 1)).forEach(name -> named.add(option.in(name)));
-        return named;
+        return Collections.unmodifiableList(named);
     }
 }

@@ -59,6 +59,7 @@ public final class TerminalWriter extends PrintWriter {
     }
 
     @Override
+    @SuppressWarnings("AnnotateFormatMethod")
     public PrintWriter format(String format, @Nullable Object... arguments) {
         return format(Locale.ROOT, format, arguments);
     }

@@ -262,6 +262,7 @@ final class Demo {
         return (System.nanoTime() - startNanos) / 1e9;
     }
 
+    @SuppressWarnings("AnnotateFormatMethod")
     private void printLine(String format, Object... arguments) {
         out.println(arguments.length == 0 ? format : String.format(Locale.ROOT, format, arguments));
         out.flush();

@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -109,7 +110,7 @@ final class AppChecks {
                     "its directories were not checked: " + e.getMessage(),
                     "run this on a server"));
         }
-        return findings;
+        return Collections.unmodifiableList(findings);
     }
 
     /** The permission to enter suffices, because observers can see the paths below it. */

@@ -17,6 +17,7 @@ import dev.sluice.wire.admin.DiskInfo;
 import dev.sluice.wire.admin.NodeStatus;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -131,7 +132,7 @@ final class ClusterChecks {
                             "if you use these clients, checkpoint the app, change the count with 'sluice fileset"
                                     + " reshard', and restore the result")));
         }
-        return findings;
+        return Collections.unmodifiableList(findings);
     }
 
     /** Checks that there are enough live replica servers for the app with the most replicas, and at least one. */

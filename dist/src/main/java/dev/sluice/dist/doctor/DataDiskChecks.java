@@ -8,6 +8,7 @@ import dev.sluice.replica.node.MissingDisks;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -63,6 +64,6 @@ record DataDiskChecks(FileSystem files, MountPoints mounts) {
             findings.add(Finding.warning(about, "cannot check its mount point: " + e, "run this as the server's user"));
         }
         findings.addAll(DirectoryCheck.of(option, directory, freePercentMin));
-        return findings;
+        return Collections.unmodifiableList(findings);
     }
 }

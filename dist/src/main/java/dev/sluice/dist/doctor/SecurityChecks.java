@@ -65,7 +65,7 @@ final class SecurityChecks {
 
     private static void checkAccessRules(LocalServer server, ServerTlsMode tls, List<Finding> findings) {
         try {
-            var unused = AccessRules.of(server.config(), tls);
+            var _ = AccessRules.of(server.config(), tls);
         } catch (ConfigException e) {
             findings.add(cannotStart("access control of the " + server.kind(), e));
         }

@@ -94,7 +94,7 @@ public record OneboxLayout(
                 Config.of(MetaOptions.schema(), OneboxOptions.known(MetaOptions.schema(), metaOptions(0), overrides));
         Config replica = Config.of(
                 ReplicaOptions.schema(), OneboxOptions.known(ReplicaOptions.schema(), replicaOptions(0), overrides));
-        var unused = DataDirectory.parse(replica.get(ReplicaOptions.DATA_DIRS));
+        var _ = DataDirectory.parse(replica.get(ReplicaOptions.DATA_DIRS));
         var unusedGateway = gatewayConfig();
     }
 

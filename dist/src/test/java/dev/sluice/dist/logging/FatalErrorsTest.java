@@ -85,7 +85,7 @@ class FatalErrorsTest {
                 switch (args[0]) {
                     case "buffers" -> loop.execute(() -> ByteBuffer.allocateDirect(MUCH));
                     case "future" -> {
-                        var unused = CompletableFuture.runAsync(() -> System.out.println(new byte[MUCH].length));
+                        var _ = CompletableFuture.runAsync(() -> System.out.println(new byte[MUCH].length));
                     }
                     case "thread" ->
                         new Thread(

@@ -124,8 +124,8 @@ final class CommandSections {
     private void addArguments(String ownLink, List<ArgSpec> arguments) {
         Map<String, List<ArgSpec>> byFirstCommand = new LinkedHashMap<>();
         for (ArgSpec argument : arguments) {
-            String first = firstLinkByRow.computeIfAbsent(row(argument), unused -> ownLink);
-            byFirstCommand.computeIfAbsent(first, unused -> new ArrayList<>()).add(argument);
+            String first = firstLinkByRow.computeIfAbsent(row(argument), _ -> ownLink);
+            byFirstCommand.computeIfAbsent(first, _ -> new ArrayList<>()).add(argument);
         }
         // A link is no better than the single short row that it would replace.
         byFirstCommand.entrySet().removeIf(group -> group.getKey().equals(ownLink) || isOneShortRow(group.getValue()));

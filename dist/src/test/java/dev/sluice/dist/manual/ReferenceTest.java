@@ -193,7 +193,7 @@ final class ReferenceTest {
                 .forEach((section, options) -> {
                     page.heading(3, code("[" + section + "]")).list();
                     for (Option<?> option : options) {
-                        String first = firstServerByDoc.computeIfAbsent(option.name() + option.doc(), unused -> server);
+                        String first = firstServerByDoc.computeIfAbsent(option.name() + option.doc(), _ -> server);
                         String doc = first.equals(server)
                                 ? option.doc()
                                 : "As for the " + first.toLowerCase(Locale.ROOT) + ".";

@@ -458,63 +458,72 @@ final class CaseExecutor {
 
     private List<String> describe(TBase<?, ?> reply, Operation op) throws Exception {
         Map<String, String> words = new TreeMap<>();
-        if (reply instanceof UpdateResponse update) {
-            words.put("error", update.getError() + "");
-            words.put("decree", update.getDecree() + "");
-            address(words, update.getAppId(), update.getPartitionIndex(), update.getServer());
-        } else if (reply instanceof ReadResponse read) {
-            words.put("error", read.getError() + "");
-            words.put("value", TableNotation.text(read.getValue().bytes()));
-            address(words, read.getAppId(), read.getPartitionIndex(), read.getServer());
-        } else if (reply instanceof TtlResponse ttl) {
-            words.put("error", ttl.getError() + "");
-            words.put("ttl", ttl.getTtlSeconds() + "");
-            address(words, ttl.getAppId(), ttl.getPartitionIndex(), ttl.getServer());
-        } else if (reply instanceof CountResponse count) {
-            words.put("error", count.getError() + "");
-            words.put("count", count.getCount() + "");
-            address(words, count.getAppId(), count.getPartitionIndex(), count.getServer());
-        } else if (reply instanceof MultiRemoveResponse removed) {
-            words.put("error", removed.getError() + "");
-            words.put("count", removed.getCount() + "");
-            words.put("decree", removed.getDecree() + "");
-            address(words, removed.getAppId(), removed.getPartitionIndex(), removed.getServer());
-        } else if (reply instanceof IncrResponse incr) {
-            words.put("error", incr.getError() + "");
-            words.put("new", incr.getNewValue() + "");
-            words.put("decree", incr.getDecree() + "");
-            address(words, incr.getAppId(), incr.getPartitionIndex(), incr.getServer());
-        } else if (reply instanceof CheckAndSetResponse cas) {
-            words.put("error", cas.getError() + "");
-            words.put("returned", cas.isCheckValueReturned() + "");
-            words.put("exist", cas.isCheckValueExist() + "");
-            words.put("value", TableNotation.text(cas.getCheckValue().bytes()));
-            words.put("decree", cas.getDecree() + "");
-            address(words, cas.getAppId(), cas.getPartitionIndex(), cas.getServer());
-        } else if (reply instanceof CheckAndMutateResponse cam) {
-            words.put("error", cam.getError() + "");
-            words.put("returned", cam.isCheckValueReturned() + "");
-            words.put("exist", cam.isCheckValueExist() + "");
-            words.put("value", TableNotation.text(cam.getCheckValue().bytes()));
-            words.put("decree", cam.getDecree() + "");
-            address(words, cam.getAppId(), cam.getPartitionIndex(), cam.getServer());
-        } else if (reply instanceof MultiGetResponse found) {
-            words.put("error", found.getError() + "");
-            rows(
-                    words,
-                    found.getKvs().stream()
-                            .map(row -> TableNotation.text(row.getKey().bytes()) + ":"
-                                    + TableNotation.text(row.getValue().bytes()))
-                            .toList());
-            address(words, found.getAppId(), found.getPartitionIndex(), found.getServer());
-        } else if (reply instanceof BatchGetResponse found) {
-            words.put("error", found.getError() + "");
-            rows(words, found.getData().stream().map(CaseExecutor::text).toList());
-            address(words, found.getAppId(), found.getPartitionIndex(), found.getServer());
-        } else if (reply instanceof ScanResponse scan) {
-            describe(scan, words);
-        } else {
-            throw new IllegalArgumentException("no words for " + reply + " to " + op);
+        switch (reply) {
+            case UpdateResponse update -> {
+                words.put("error", update.getError() + "");
+                words.put("decree", update.getDecree() + "");
+                address(words, update.getAppId(), update.getPartitionIndex(), update.getServer());
+            }
+            case ReadResponse read -> {
+                words.put("error", read.getError() + "");
+                words.put("value", TableNotation.text(read.getValue().bytes()));
+                address(words, read.getAppId(), read.getPartitionIndex(), read.getServer());
+            }
+            case TtlResponse ttl -> {
+                words.put("error", ttl.getError() + "");
+                words.put("ttl", ttl.getTtlSeconds() + "");
+                address(words, ttl.getAppId(), ttl.getPartitionIndex(), ttl.getServer());
+            }
+            case CountResponse count -> {
+                words.put("error", count.getError() + "");
+                words.put("count", count.getCount() + "");
+                address(words, count.getAppId(), count.getPartitionIndex(), count.getServer());
+            }
+            case MultiRemoveResponse removed -> {
+                words.put("error", removed.getError() + "");
+                words.put("count", removed.getCount() + "");
+                words.put("decree", removed.getDecree() + "");
+                address(words, removed.getAppId(), removed.getPartitionIndex(), removed.getServer());
+            }
+            case IncrResponse incr -> {
+                words.put("error", incr.getError() + "");
+                words.put("new", incr.getNewValue() + "");
+                words.put("decree", incr.getDecree() + "");
+                address(words, incr.getAppId(), incr.getPartitionIndex(), incr.getServer());
+            }
+            case CheckAndSetResponse cas -> {
+                words.put("error", cas.getError() + "");
+                words.put("returned", cas.isCheckValueReturned() + "");
+                words.put("exist", cas.isCheckValueExist() + "");
+                words.put("value", TableNotation.text(cas.getCheckValue().bytes()));
+                words.put("decree", cas.getDecree() + "");
+                address(words, cas.getAppId(), cas.getPartitionIndex(), cas.getServer());
+            }
+            case CheckAndMutateResponse cam -> {
+                words.put("error", cam.getError() + "");
+                words.put("returned", cam.isCheckValueReturned() + "");
+                words.put("exist", cam.isCheckValueExist() + "");
+                words.put("value", TableNotation.text(cam.getCheckValue().bytes()));
+                words.put("decree", cam.getDecree() + "");
+                address(words, cam.getAppId(), cam.getPartitionIndex(), cam.getServer());
+            }
+            case MultiGetResponse found -> {
+                words.put("error", found.getError() + "");
+                rows(
+                        words,
+                        found.getKvs().stream()
+                                .map(row -> TableNotation.text(row.getKey().bytes()) + ":"
+                                        + TableNotation.text(row.getValue().bytes()))
+                                .toList());
+                address(words, found.getAppId(), found.getPartitionIndex(), found.getServer());
+            }
+            case BatchGetResponse found -> {
+                words.put("error", found.getError() + "");
+                rows(words, found.getData().stream().map(CaseExecutor::text).toList());
+                address(words, found.getAppId(), found.getPartitionIndex(), found.getServer());
+            }
+            case ScanResponse scan -> describe(scan, words);
+            default -> throw new IllegalArgumentException("no words for " + reply + " to " + op);
         }
         return words.entrySet().stream()
                 .map(word -> word.getKey() + "=" + word.getValue())

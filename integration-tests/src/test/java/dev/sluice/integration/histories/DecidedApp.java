@@ -171,6 +171,7 @@ final class DecidedApp {
     }
 
     /** Runs a load or rollback whose id is the present time. Returns why it was refused, if it was. */
+    @SuppressWarnings("ReferenceEquality")
     Optional<String> load(
             LoadMode mode, KeepFrom keep, long target, Map<String, Field> set, LoadOrigin origin, Storage storage) {
         long nowMs = origin.startedAtMs();

@@ -97,7 +97,7 @@ final class TestConnection implements AutoCloseable {
     private static TBinaryProtocol protocol(OutputStream target) throws TException {
         TIOStreamTransport transport = new TIOStreamTransport(target);
         return new TBinaryProtocol(transport) {
-            /** Writes in chunks to avoid copying the whole string. All test strings are ASCII. */
+            // Writes in chunks to avoid copying the whole string. All test strings are ASCII.
             @Override
             public void writeString(String text) throws TException {
                 writeI32(text.length());

@@ -76,7 +76,7 @@ final class BadSourceTest {
     }
 
     /** Corrupts a valid set. */
-    private interface Damage {
+    interface Damage {
         void to(Path set) throws Exception;
     }
 

@@ -140,7 +140,7 @@ final class Browser implements AutoCloseable {
         int id = lastId.incrementAndGet();
         CompletableFuture<JsonNode> answer = new CompletableFuture<>();
         asked.put(id, answer);
-        var unused = socket.sendText(
+        var _ = socket.sendText(
                 JSON.writeValueAsString(Map.of("id", id, "method", method, "params", parameters)), true);
         JsonNode heard = answer.get(ANSWER_SECONDS_MAX, TimeUnit.SECONDS);
         if (heard.has("error")) {

@@ -78,7 +78,7 @@ final class HangingStoreTest {
         replaceWithPipes(Path.of(backups(app)), "bulk_load_info");
         cluster.client().admin().checkpoints().start(app, backups(app));
         for (int request = 0; request < 10; request++) {
-            var unused = cluster.client().adminAsync().checkpoints().list(app);
+            var _ = cluster.client().adminAsync().checkpoints().list(app);
         }
     }
 

@@ -152,7 +152,7 @@ final class PublishGateTest {
         load(0, "orders", 20, "--hold -w");
 
         cluster.restartAll();
-        var unused = cluster.awaitStatus("users", LoadStatus::isHeld);
+        var _ = cluster.awaitStatus("users", LoadStatus::isHeld);
         assertThat(shell(0, "query_bulk_load_status -a users")).contains("BLS_DOWNLOADED", "held: ");
         assertThat(first("users")).isNull();
         assertThat(first("orders")).isNull();
@@ -193,7 +193,7 @@ final class PublishGateTest {
         assertThat(shell(0, publish)).contains("rollback " + rollback + " has changed the app since");
         assertThat(shell(1, "publish_bulk_load -a left,right --load-id " + later + "," + right))
                 .contains("is already published", "at one epoch");
-        var unused = cluster.awaitStatus("left", LoadStatus::isHeld);
+        var _ = cluster.awaitStatus("left", LoadStatus::isHeld);
         assertThat(first("left")).isNull();
         assertThat(first("right")).isEqualTo("20-0");
     }

@@ -268,7 +268,7 @@ class RemoteStoreLoadTest {
             assertThat(store.list(runs)).as("one set, and its markers").hasSize(4);
             assertThat(cluster.rowsThatAllReplicasAgreeOn(APP, 1)).isEqualTo(101);
             String run = store.list(runs).stream()
-                    .min(Comparator.comparing(String::length))
+                    .min(Comparator.comparingInt(String::length))
                     .orElseThrow();
             Manifest manifest = new FileSetSource(store, FileSetLocation.ofDirectory(runs + "/" + run + "/" + APP))
                     .readAll()

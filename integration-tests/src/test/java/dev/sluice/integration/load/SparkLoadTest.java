@@ -3,6 +3,7 @@ package dev.sluice.integration.load;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.shell.load.LoadCommand;
+import dev.sluice.testing.Programs;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import java.io.File;
 import java.io.IOException;
@@ -85,7 +86,7 @@ class SparkLoadTest {
 
     private void run(String... arguments) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.add(Programs.oldestJava());
         command.addAll(List.of("-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:ReservedCodeCacheSize=240m"));
         command.add("-Djava.io.tmpdir=" + Files.createDirectory(directory.resolve("spark")));
         command.addAll(List.of(readJobOutput("test-jvm-options.txt").split(" ", -1)));

@@ -82,7 +82,7 @@ final class WatchTest {
                             "-c",
                             "start_bulk_load -a watched -c c -p " + OneboxLayout.PROVIDER + " -r "
                                     + directory.resolve("sets") + " --watch"));
-            var unused = poll(out::toString, text -> text.contains("watched BLS_DOWNLOAD"));
+            var _ = poll(out::toString, text -> text.contains("watched BLS_DOWNLOAD"));
 
             admin.renameApp("watched", "moved");
             admin.renameApp("loaded", "watched");
@@ -127,7 +127,7 @@ final class WatchTest {
 
     @Test
     void aRollbackIsFollowedThroughANameSwapADropAndARecall() throws Exception {
-        var unused = prepare("rolled");
+        var _ = prepare("rolled");
         LoadSource replace = LoadCluster.source(
                 "rolled", OneboxLayout.PROVIDER, directory.resolve("sets").toString(), LoadMode.REPLACE);
         assertThat(result(tracker.startLoad(replace, LoadConditions.none()))).isEqualTo(BulkLoadStatus.BLS_SUCCEED);
@@ -195,7 +195,7 @@ final class WatchTest {
         reuseName("saved");
         assertThat(awaitEnd(first).app()).isEqualTo("saved-renamed");
 
-        var unused = awaitEnd(tracker.startCheckpoint("saved-renamed", backups, false));
+        var _ = awaitEnd(tracker.startCheckpoint("saved-renamed", backups, false));
 
         CheckpointStatus replaced = awaitEnd(first);
         assertThat(replaced.epoch()).isEqualTo(first.id());

@@ -22,11 +22,12 @@ final class SystemdHosts implements AutoCloseable {
 
     SystemdHosts(Path directory, int count) throws IOException, InterruptedException {
         this.directory = directory;
-        boot = new ProcessBuilder(
+        ProcessBuilder builder = new ProcessBuilder(
                         "hosts/boot", build("hosts/image").toString(), directory.toString(), Integer.toString(count))
                 .redirectErrorStream(true)
-                .redirectOutput(directory.resolve("boot.log").toFile())
-                .start();
+                .redirectOutput(directory.resolve("boot.log").toFile());
+        builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
+        boot = builder.start();
     }
 
     /** Runs a program on this machine, and returns the path in its last line of output. */

@@ -26,7 +26,7 @@ public final class Writer implements AutoCloseable {
 
     public Writer(Table table) {
         this.table = table;
-        var unused = thread.scheduleWithFixedDelay(this::write, 0, PAUSE_MS, TimeUnit.MILLISECONDS);
+        var _ = thread.scheduleWithFixedDelay(this::write, 0, PAUSE_MS, TimeUnit.MILLISECONDS);
     }
 
     private void write() {

@@ -165,7 +165,7 @@ final class EngineGates {
             } else if (name.equals("preparePublish")) {
                 gate.arrive(Stop.PREPARED, server);
                 while (gate.holds(Stop.PREPARED) && server == gate.primary && !isClosed) {
-                    var unused = gate.opened.await(CLOSE_CHECK_MS, TimeUnit.MILLISECONDS);
+                    var _ = gate.opened.await(CLOSE_CHECK_MS, TimeUnit.MILLISECONDS);
                 }
             }
             return result;

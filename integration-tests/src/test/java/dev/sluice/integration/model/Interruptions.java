@@ -128,7 +128,7 @@ final class Interruptions implements AutoCloseable {
         LOG.info("Round {}: {}", event, name);
         CompletionService<StoppedApp> running = new ExecutorCompletionService<>(threads);
         for (StoppedApp app : round) {
-            var unused = running.submit(() -> {
+            var _ = running.submit(() -> {
                 try {
                     phase.run(app);
                     return app;

@@ -214,7 +214,7 @@ final class CrashLoopTest {
                 ended.completeExceptionally(e);
                 return;
             }
-            var unused = threads.schedule(this::operate, random.nextInt(PAUSE_MS_MAX), TimeUnit.MILLISECONDS);
+            var _ = threads.schedule(this::operate, random.nextInt(PAUSE_MS_MAX), TimeUnit.MILLISECONDS);
         }
 
         private void operateOnce() {

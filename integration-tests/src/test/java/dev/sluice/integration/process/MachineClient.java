@@ -109,7 +109,7 @@ final class MachineClient {
     private void run(@Nullable MachineLoads loads) throws Exception {
         CompletableFuture<?> loaded = loads == null ? CompletableFuture.completedFuture(null) : begin(loads);
         ScheduledExecutorService pace = Executors.newSingleThreadScheduledExecutor();
-        var unused = pace.scheduleWithFixedDelay(this::operate, 0, PACE_MS, TimeUnit.MILLISECONDS);
+        var _ = pace.scheduleWithFixedDelay(this::operate, 0, PACE_MS, TimeUnit.MILLISECONDS);
         while (System.in.read() >= 0) {
             // Wait for EOF.
         }
@@ -158,7 +158,7 @@ final class MachineClient {
         }
         CompletableFuture<Boolean> ended =
                 random.nextInt(READS_PER_WRITE) == 0 ? write(key, Long.toHexString(random.nextLong())) : read(key);
-        var unused = ended.whenComplete((done, failure) -> {
+        var _ = ended.whenComplete((done, failure) -> {
             if (failure != null) {
                 // An exception that a client must never see.
                 failure.printStackTrace();

@@ -78,7 +78,7 @@ final class NetworkPartitionTest {
                     turns.addAll(IntStream.range(0, MACHINES).boxed().toList());
                     Collections.shuffle(turns, random);
                 }
-                int machine = turns.remove(0);
+                int machine = turns.removeFirst();
                 // Partition every machine once first, so that three rounds are certain to hit the meta leader.
                 NetworkFault trouble = round < MACHINES
                         ? NetworkFault.CUT_OFF

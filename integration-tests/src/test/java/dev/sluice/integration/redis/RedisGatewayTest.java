@@ -237,7 +237,7 @@ final class RedisGatewayTest {
                 RespClient redis = writable.connect()) {
             assertThat(run(redis, "DEL linear:0 linear:1 linear:2 linear:3 linear:4 linear:5 linear:6 linear:7"))
                     .isEqualTo(":0");
-            var unused = threads.scheduleWithFixedDelay(() -> operations.release(4), 0, 20, TimeUnit.MILLISECONDS);
+            var _ = threads.scheduleWithFixedDelay(() -> operations.release(4), 0, 20, TimeUnit.MILLISECONDS);
             // The last two time out long before their gateway, and reconnect.
             List<CompletableFuture<Void>> clients = IntStream.range(0, 6)
                     .mapToObj(i -> new ConcurrentWriter(

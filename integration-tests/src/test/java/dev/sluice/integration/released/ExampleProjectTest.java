@@ -9,8 +9,10 @@ import dev.sluice.dist.onebox.Onebox;
 import dev.sluice.dist.onebox.OneboxLayout;
 import dev.sluice.dist.onebox.Readiness;
 import dev.sluice.testing.Leases;
+import dev.sluice.testing.Programs;
 import java.io.File;
 import java.io.IOException;
+import java.lang.classfile.ClassFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -31,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Compiles and runs the project in {@code client/example} with only its one dependency: the packaged client jar and the libraries that its
- * published POM lists.
+ * published POM lists. It runs on the oldest Java that the client supports.
  */
 @Timeout(180)
 @Tag("long")
@@ -53,6 +55,7 @@ final class ExampleProjectTest {
                         null,
                         null,
                         "-proc:none",
+                        "--release=17",
                         "-d",
                         classes.toString(),
                         "-cp",
@@ -78,7 +81,7 @@ final class ExampleProjectTest {
         Path output = directory.resolve("output");
         Path loaded = directory.resolve("loaded-classes");
         Process example = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        Programs.oldestJava(),
                         "-XX:TieredStopAtLevel=1",
                         "-Xlog:class+load:file=" + loaded,
                         "-cp",
@@ -130,6 +133,26 @@ final class ExampleProjectTest {
                         assertThat(unshaded.matcher(content).find())
                                 .as("%s in %s", entry, path)
                                 .isFalse();
+                    }
+                }
+            }
+        }
+    }
+
+    @Test
+    void everyPublishedClassLoadsOnJava17() throws IOException {
+        for (Path path : List.of(
+                packedClient(),
+                PublishedJars.find("bulkload/filesets", "sluice-filesets"),
+                PublishedJars.find("bulkload/spark", "sluice-spark"))) {
+            try (JarFile jar = new JarFile(path.toFile())) {
+                for (JarEntry entry : Collections.list(jar.entries())) {
+                    if (entry.getName().endsWith(".class") && !entry.getName().startsWith("META-INF/")) {
+                        assertThat(ClassFile.of()
+                                        .parse(jar.getInputStream(entry).readAllBytes())
+                                        .majorVersion())
+                                .as("%s in %s", entry, path)
+                                .isLessThanOrEqualTo(ClassFile.JAVA_17_VERSION);
                     }
                 }
             }

@@ -30,7 +30,6 @@ import dev.sluice.wire.admin.NegotiationStatus;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.PrivilegedExceptionAction;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -228,7 +227,7 @@ class KerberosTest {
                                 offered.getMsg().bytes())
                         .getStatus())
                 .isEqualTo(NegotiationStatus.SASL_SELECT_MECHANISMS_RESP);
-        return Subject.doAs(who, (PrivilegedExceptionAction<NegotiationResponse>) () -> {
+        return Subject.callAs(who, () -> {
             SaslClient sasl = Sasl.createSaslClient(
                     new String[] {"GSSAPI"}, null, "sluice", "localhost", Map.of(Sasl.QOP, "auth"), null);
             NegotiationResponse answer = step(NegotiationStatus.SASL_INITIATE, sasl.evaluateChallenge(NOTHING));

@@ -60,7 +60,7 @@ final class Administrator {
             return;
         }
         process.run(() -> {
-            var unused = rpc.call(leader.address(), code, RequestHeader.toServer(TIMEOUT_MS), request)
+            var _ = rpc.call(leader.address(), code, RequestHeader.toServer(TIMEOUT_MS), request)
                     .whenComplete((reply, failure) -> heard.accept(
                             reply == null
                                     ? String.valueOf(failure)

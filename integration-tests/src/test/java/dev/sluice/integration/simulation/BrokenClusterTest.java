@@ -281,7 +281,7 @@ final class BrokenClusterTest {
             return;
         }
         HostPort address = meta.address();
-        var unused = leader.submit((state, wallMs) -> {
+        var _ = leader.submit((state, wallMs) -> {
             for (Partition partition : state.partitions()) {
                 HostPort old = partition.primary();
                 if (old != null && partition.secondaries().size() == 2) {

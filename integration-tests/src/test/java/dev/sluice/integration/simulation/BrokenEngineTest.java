@@ -50,7 +50,7 @@ final class BrokenEngineTest {
                             return new FaultyEngineFactory(engines, slips);
                         }
 
-                        /** Some elections wait for the probes. */
+                        // Some elections wait for the probes.
                         @Override
                         public boolean runsHealthMonitor() {
                             return true;

@@ -102,7 +102,7 @@ final class Burst {
                         DataRpcs.PUT,
                         header,
                         new UpdateRequest().setKey(Blob.of(key)).setValue(value));
-        var unused = answer.whenComplete((reply, failure) -> {
+        var _ = answer.whenComplete((reply, failure) -> {
             if (reply != null) {
                 acknowledged++;
             } else {

@@ -232,6 +232,7 @@ final class CommitLedger {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private static boolean endsWith(byte @Nullable [] value, byte @Nullable [] end) {
         if (value == null || end == null) {
             return value == end;

@@ -317,7 +317,7 @@ final class Faults {
         count("fault: replica server stopped in order");
         world.logEvent(node + " is asked to end");
         leaving = process;
-        var unused = wired.stream().leave().thenRun(() -> world.time().schedule(0, () -> killIfStillStopping(node)));
+        var _ = wired.stream().leave().thenRun(() -> world.time().schedule(0, () -> killIfStillStopping(node)));
     }
 
     private void killIfStillStopping(SimulatedNode node) {

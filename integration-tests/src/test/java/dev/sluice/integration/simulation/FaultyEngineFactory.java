@@ -92,23 +92,19 @@ record FaultyEngineFactory(EngineFactory engines, BugTracker slips) implements E
         }
         Slipping slipping = new Slipping(engine, slips);
         return InterceptedEngine.of(engine, (role, method, arguments) -> {
-            switch (method.getName()) {
+            return switch (method.getName()) {
                 case "apply" -> {
                     slipping.apply((Long) arguments[0], (Long) arguments[1], rows(arguments[2]));
-                    return null;
+                    yield null;
                 }
                 case "publish" -> {
                     slipping.publish(
                             (Long) arguments[0], (Long) arguments[1], (Publish) arguments[2], paths(arguments[3]));
-                    return null;
+                    yield null;
                 }
-                case "get" -> {
-                    return slipping.get((byte[]) arguments[0]);
-                }
-                default -> {
-                    return method.invoke(role, arguments);
-                }
-            }
+                case "get" -> slipping.get((byte[]) arguments[0]);
+                default -> method.invoke(role, arguments);
+            };
         });
     }
 
@@ -140,6 +136,7 @@ record FaultyEngineFactory(EngineFactory engines, BugTracker slips) implements E
             this.slips = slips;
         }
 
+        @SuppressWarnings("ReferenceEquality")
         private void apply(long decree, long timeMs, List<RowChange> rows) {
             List<RowChange> applied = slips.decree == 0 ? slips.corrupted(engine, rows) : rows;
             engine.writer().apply(decree, timeMs, applied);

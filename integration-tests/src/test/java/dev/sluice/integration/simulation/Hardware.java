@@ -129,7 +129,7 @@ final class Hardware {
             }
             Channel disk = diskOf(Integer.parseInt(directory.substring(directory.lastIndexOf('/') + 1)));
             Deque<Long> sizes = new ArrayDeque<>(cluster.fileSets().sizesIn(directory));
-            var unused = storeRequest(0, disk)
+            var _ = storeRequest(0, disk)
                     .thenCompose(manifest -> CompletableFuture.allOf(Stream.generate(() -> downloadFiles(sizes, disk))
                             .limit(DOWNLOADS.filesPerReplica())
                             .toArray(CompletableFuture<?>[]::new)))

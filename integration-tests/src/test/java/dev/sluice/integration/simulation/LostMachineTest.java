@@ -58,7 +58,7 @@ final class LostMachineTest {
                 });
         }
         for (int rounds = three.chance.between(10, 120); rounds > 0; rounds--) {
-            var unused = three.acceptsWrites();
+            var _ = three.acceptsWrites();
             if (three.chance.oneIn(150)) {
                 sick.losePower();
                 sick.start();

@@ -33,10 +33,11 @@ final class MetaDigestChecker {
     /** Returns a listener for the records that a meta server applies. */
     StateListener of(MetaLeader leader, Object member) {
         return new StateListener() {
-            /** Raises the format version immediately. Images need it, and most runs end before the cluster would raise it. */
+            // Raises the format version immediately. Images need it, and most runs end before the cluster would raise
+            // it.
             @Override
             public void onLeading(long term, MetaState state) {
-                var unused = leader.submit((latest, wallMs) -> latest.format() == FormatVersions.NEWEST
+                var _ = leader.submit((latest, wallMs) -> latest.format() == FormatVersions.NEWEST
                         ? Decision.reply(true)
                         : Decision.record(true, new FormatRaised(FormatVersions.NEWEST)));
             }

@@ -47,7 +47,7 @@ final class RestartWithBadMachineTest {
         }
         three.stopAll();
         three.cluster.network().heal();
-        var unused = fault.begin(three, bad, late);
+        var _ = fault.begin(three, bad, late);
         three.startAll();
         if ((seed & 2) != 0) {
             late.kill();
@@ -85,7 +85,7 @@ final class RestartWithBadMachineTest {
         ThreeMachines three = new ThreeMachines(2);
         SimulatedNode bad = three.cluster.node(three.operator.primary());
         three.others(bad).forEach(SimulatedNode::losePower);
-        var unused = LastingFault.FIREWALLED_PORT.begin(three, bad, bad);
+        var _ = LastingFault.FIREWALLED_PORT.begin(three, bad, bad);
         three.others(bad).forEach(three.scenario::start);
         if (dies) {
             three.scenario.run(500);
@@ -116,7 +116,7 @@ final class RestartWithBadMachineTest {
         ThreeMachines three = new ThreeMachines(seed);
         SimulatedNode bad = three.cluster.node(three.operator.primary());
         three.stopAll();
-        var unused = LastingFault.FIREWALLED_PORT.begin(three, bad, bad);
+        var _ = LastingFault.FIREWALLED_PORT.begin(three, bad, bad);
         three.cluster.nodes().forEach(SimulatedNode::start);
         three.cluster.metas().forEach(SimulatedMeta::start);
         three.scenario.await("the winner", () -> three.findServing(FIRST).isPresent());

@@ -234,7 +234,7 @@ final class SickDisksTest {
             // The simulated prepare timeout is shorter than the time that it takes to report a stall.
             pass(7_000);
             for (int i = 0; i < 40; i++) {
-                var unused = writesAreFast();
+                var _ = writesAreFast();
                 pass(900);
             }
             cluster().nodes().forEach(node -> node.machine().speed().recover());

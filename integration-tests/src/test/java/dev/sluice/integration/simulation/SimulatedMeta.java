@@ -146,7 +146,7 @@ final class SimulatedMeta {
     void forget(HostPort node) {
         MetaLeader owner = leader;
         if (owner != null) {
-            var unused = owner.submit(
+            var _ = owner.submit(
                     (state, wallMs) -> Decision.record(node, new NodeRegistered(node, Node.NO_RUN, wallMs)));
         }
     }

@@ -365,7 +365,7 @@ final class SimulatedNode {
                         commands()),
                 handlers);
         wired = wiring;
-        var unused = wiring.replicas()
+        var _ = wiring.replicas()
                 .openAll()
                 .whenComplete((opened, failure) -> process.execute(() -> {
                     if (failure != null) {

@@ -65,7 +65,7 @@ final class SizedEngines implements EngineFactory {
 
     @Override
     public void verifyTable(Path file) throws IOException {
-        var unused = FileSets.read(files, file);
+        var _ = FileSets.read(files, file);
         hardware.onVerified(files.size(file));
     }
 

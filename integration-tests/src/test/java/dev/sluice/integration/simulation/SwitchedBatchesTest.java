@@ -110,7 +110,7 @@ final class SwitchedBatchesTest {
     void aFirstAttemptOfTheGatewayIsNeverHeld() {
         replace();
         Table hedged = table.withHedgedReads(20);
-        var unused = hedged.batchGet(KEYS);
+        var _ = hedged.batchGet(KEYS);
         replaceUntilPublished();
         app.primary(0).kill();
         for (int i = 0; i < 5; i++) {
@@ -150,7 +150,7 @@ final class SwitchedBatchesTest {
 
     private void readForever(Table view) {
         long startMs = cluster.world().nowMs();
-        var unused = view.batchGet(KEYS).whenComplete((values, failure) -> {
+        var _ = view.batchGet(KEYS).whenComplete((values, failure) -> {
             batches.add(
                     failure != null
                             ? Set.of()

@@ -30,7 +30,7 @@ final class TuningWorkload {
         SimulatedMeta leader = cluster.leader();
         if (leader != null) {
             try {
-                var unused = (random.oneIn(4)
+                var _ = (random.oneIn(4)
                                 ? leader.options().unset(SLOTS)
                                 : leader.options().set(SLOTS, Integer.toString(1 + random.nextInt(4))))
                         .thenRun(() -> cluster.world().count("cluster options changed"));

@@ -429,7 +429,7 @@ final class Workload {
                 gpid(key), chance.oneIn(3) ? PATIENCE_MS : TIMEOUT_MS, PartitionHash.ofStoredKey(key));
         underWay++;
         CompletableFuture<R> answer = rpc.call(primary, code, header, request);
-        var unused = answer.whenComplete((reply, failure) -> {
+        var _ = answer.whenComplete((reply, failure) -> {
             underWay--;
             try {
                 then.accept(reply, failure);
@@ -458,7 +458,7 @@ final class Workload {
         }
         client.asking = true;
         HostPort meta = cluster.metaAddresses().get(client.nextMeta % Cluster.METAS);
-        var unused = rpc.call(
+        var _ = rpc.call(
                         meta,
                         AdminRpcs.QUERY_CONFIG,
                         RequestHeader.toServer(TIMEOUT_MS),

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -76,7 +77,7 @@ public record StoredSet(String place, String cluster, String app, Optional<Saved
                     names[1],
                     findSaved(LocalBlockStore.ofAbsolutePaths(), each.toString())));
         }
-        return sets;
+        return Collections.unmodifiableList(sets);
     }
 
     /** The form in which a load's plan names the sets. */

@@ -140,7 +140,7 @@ public final class BackupDriver implements StateListener {
         Attempt attempt = new Attempt(request, loop.nowMs(), new CompletableFuture<>());
         attempts.put(to, attempt);
         loop.execute(() -> {
-            var unused = files.write(to, leader.position(), leader.state(), loop.wallMs())
+            var _ = files.write(to, leader.position(), leader.state(), loop.wallMs())
                     .whenComplete((location, cause) -> onEnded(to, attempt, location, cause));
         });
     }

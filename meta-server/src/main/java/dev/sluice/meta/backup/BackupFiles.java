@@ -153,7 +153,7 @@ public final class BackupFiles {
     private <T> CompletableFuture<T> inStore(String place, Work<T> work) {
         CompletableFuture<T> result = new CompletableFuture<>();
         StopSignal stop = new StopSignal();
-        var unused = result.whenComplete((answer, failure) -> stop.stop());
+        var _ = result.whenComplete((answer, failure) -> stop.stop());
         threads.of("meta-backups", place).execute(() -> {
             try {
                 BlockStores.Place found = stores.find(place);

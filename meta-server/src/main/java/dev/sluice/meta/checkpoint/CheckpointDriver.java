@@ -246,45 +246,50 @@ public final class CheckpointDriver implements StateListener, ReportListener, Au
     private void perform(Running known, RunEffect effect) {
         MetaState state = leader.state();
         CheckpointRun run = known.checkpoint.run();
-        if (effect instanceof RunEffect.WriteMarker) {
-            if (known.hasMarker) {
-                files.writeMarker(run, known.stop, event -> post(known, event));
-            } else {
-                post(known, new RunEvent.MarkerWritten());
+        switch (effect) {
+            case RunEffect.WriteMarker _ -> {
+                if (known.hasMarker) {
+                    files.writeMarker(run, known.stop, event -> post(known, event));
+                } else {
+                    post(known, new RunEvent.MarkerWritten());
+                }
             }
-        } else if (effect instanceof RunEffect.SendAllOrders) {
-            nodes.resendDirectives(state.partitionsOf(run.appId()).stream()
-                    .map(Partition::gpid)
-                    .toList());
-        } else if (effect instanceof RunEffect.SendOrder tell) {
-            nodes.resendDirectives(tell.partitions().stream()
-                    .map(index -> new Gpid(run.appId(), index))
-                    .toList());
-        } else if (effect instanceof RunEffect.Describe describe) {
-            tallies.onWritten(
-                    state, run.appId(), run.epoch(), known.checkpoint.writers().tallies());
-            long nowMs = leader.clock().medianMs();
-            boolean hasNoWrites = !known.hasWrites.get()
-                    && CheckpointTallies.showNoWrites(
-                            ServedData.of(state, state.requireApp(run.appId()), nowMs),
-                            known.checkpoint.writers().tallies());
-            files.writeDescription(
-                    state,
-                    run,
-                    describe.digests(),
-                    known.hasGuardedWrites.get(),
-                    hasNoWrites ? KeepWrites.END_WITHOUT_WRITES : nowMs,
-                    known.stop,
-                    event -> post(known, event));
-        } else if (effect instanceof RunEffect.RecordEnd record) {
-            after(record.afterMs(), () -> recordEnd(known, record.end()));
-        } else if (effect instanceof RunEffect.StopStoreWork) {
-            known.stop.stop();
-        } else if (effect instanceof RunEffect.CleanUp cleanUp) {
-            String clusterId = state.clusterId();
-            after(cleanUp.afterMs(), () -> files.cleanUp(run, clusterId, cleanUp.scope()));
-        } else {
-            throw new IllegalStateException("unhandled effect " + effect);
+            case RunEffect.SendAllOrders _ ->
+                nodes.resendDirectives(state.partitionsOf(run.appId()).stream()
+                        .map(Partition::gpid)
+                        .toList());
+            case RunEffect.SendOrder tell ->
+                nodes.resendDirectives(tell.partitions().stream()
+                        .map(index -> new Gpid(run.appId(), index))
+                        .toList());
+            case RunEffect.Describe describe -> {
+                tallies.onWritten(
+                        state,
+                        run.appId(),
+                        run.epoch(),
+                        known.checkpoint.writers().tallies());
+                long nowMs = leader.clock().medianMs();
+                boolean hasNoWrites = !known.hasWrites.get()
+                        && CheckpointTallies.showNoWrites(
+                                ServedData.of(state, state.requireApp(run.appId()), nowMs),
+                                known.checkpoint.writers().tallies());
+                files.writeDescription(
+                        state,
+                        run,
+                        describe.digests(),
+                        known.hasGuardedWrites.get(),
+                        hasNoWrites ? KeepWrites.END_WITHOUT_WRITES : nowMs,
+                        known.stop,
+                        event -> post(known, event));
+            }
+            case RunEffect.RecordEnd record -> after(record.afterMs(), () -> recordEnd(known, record.end()));
+            case RunEffect.StopStoreWork _ -> known.stop.stop();
+            case RunEffect.Accept _, RunEffect.Refuse _ ->
+                throw new IllegalStateException("no request awaits the answer " + effect);
+            case RunEffect.CleanUp cleanUp -> {
+                String clusterId = state.clusterId();
+                after(cleanUp.afterMs(), () -> files.cleanUp(run, clusterId, cleanUp.scope()));
+            }
         }
     }
 
@@ -299,7 +304,7 @@ public final class CheckpointDriver implements StateListener, ReportListener, Au
     private void recordEnd(Running known, RunPhase.Ending end) {
         CheckpointRun run = known.checkpoint.run();
         // The phase is checked again, because the command may be decided in a later leadership.
-        var unused = leader.submit((state, wallMs) -> known.checkpoint.phase().equals(end) && isInProgress(state, run)
+        var _ = leader.submit((state, wallMs) -> known.checkpoint.phase().equals(end) && isInProgress(state, run)
                         ? Decision.record(
                                 true,
                                 new CheckpointEnded(

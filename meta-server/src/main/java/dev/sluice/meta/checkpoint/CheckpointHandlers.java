@@ -130,7 +130,7 @@ public final class CheckpointHandlers {
 
     private static Place requireResponding(BlockStores stores, Place found)
             throws SourceException, BlockStoreException {
-        var unused = stores.require(found.provider()).list(found.path());
+        var _ = stores.require(found.provider()).list(found.path());
         return found;
     }
 

@@ -24,7 +24,7 @@ final class CheckpointStartCheck {
                     + ", but checkpoints require version " + valueVersion);
         }
         try {
-            var unused = FileSetLocation.parse("", "1", AppNames.directoryName(app.name(), "/"));
+            var _ = FileSetLocation.parse("", "1", AppNames.directoryName(app.name(), "/"));
         } catch (SourceException e) {
             return Optional.of("the app's name cannot be used as the name of a checkpoint directory: " + e.reason());
         }

@@ -95,7 +95,7 @@ public final class DeleteCheckpointHandler {
                         known == null || known.intactEpoch.isCompletedExceptionally() ? verify(key, newer) : known);
         long readsBefore = verification.reads.get();
         CompletableFuture<Long> timedResult = lookup.newTimedFuture(key.where, timeoutMs);
-        var unused = verification.intactEpoch.whenComplete((epoch, failure) -> {
+        var _ = verification.intactEpoch.whenComplete((epoch, failure) -> {
             if (!timedResult.isDone()) {
                 verifications.remove(key, verification);
                 if (failure == null) {
@@ -123,7 +123,7 @@ public final class DeleteCheckpointHandler {
     private Verification verify(Key key, List<Checkpoint> newer) {
         AtomicLong reads = new AtomicLong();
         Verification started = new Verification(retention.verify(newer, reads::incrementAndGet), reads);
-        var unused = started.intactEpoch.whenComplete(
+        var _ = started.intactEpoch.whenComplete(
                 (epoch, failure) -> leader.schedule(RESULT_KEPT_MS, () -> verifications.remove(key, started)));
         return started;
     }

@@ -85,7 +85,7 @@ public final class RestoredApps implements StateListener {
         if (!hasSucceeded(load) || !isClosed(seen, appId)) {
             return;
         }
-        var unused = leader.submit((state, wallMs) -> isClosed(state, appId)
+        var _ = leader.submit((state, wallMs) -> isClosed(state, appId)
                         ? Decision.record(
                                 true,
                                 new AppEnvsChanged(

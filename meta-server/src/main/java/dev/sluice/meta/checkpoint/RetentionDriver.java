@@ -171,7 +171,7 @@ public final class RetentionDriver implements StateListener, AutoCloseable {
     private void recordFindings(MetaState seen, int appId) {
         if (!unrecordedFindings(seen, appId).isEmpty()) {
             long term = leadingTerm;
-            var unused = leader.submit((state, wallMs) ->
+            var _ = leader.submit((state, wallMs) ->
                             new Decision<>(true, leadingTerm == term ? unrecordedFindings(state, appId) : List.of()))
                     .exceptionally(refused -> {
                         LOG.warn("app {}: could not record the results of checkpoint verification yet", appId, refused);
@@ -246,7 +246,7 @@ public final class RetentionDriver implements StateListener, AutoCloseable {
     /** Passes the earliest time for the next attempt to {@code then}, on the event loop, unless the leadership has ended. */
     private void whenDone(int appId, CompletableFuture<?> operation, LongConsumer then) {
         long term = leadingTerm;
-        var unused = operation.whenComplete((result, failure) -> loop.execute(() -> {
+        var _ = operation.whenComplete((result, failure) -> loop.execute(() -> {
             if (failure != null) {
                 LOG.warn("app {}: old checkpoints cannot be deleted yet: {}", appId, failure.getMessage());
             }
@@ -279,7 +279,7 @@ public final class RetentionDriver implements StateListener, AutoCloseable {
     }
 
     private void submit(int appId, Command<List<Long>> command) {
-        var unused = leader.submit(command).whenComplete((epochs, refused) -> {
+        var _ = leader.submit(command).whenComplete((epochs, refused) -> {
             if (refused != null) {
                 LOG.warn("app {}: could not record the deletion of checkpoints yet", appId, refused);
             } else {

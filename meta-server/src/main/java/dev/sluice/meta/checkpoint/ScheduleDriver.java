@@ -79,7 +79,7 @@ public final class ScheduleDriver implements StateListener {
                         state, appId, leader.clock().laterMs())
                 .map(run -> Decision.record(true, new CheckpointStarted(run)))
                 .orElseGet(() -> Decision.reply(false));
-        var unused = leader.submit(command).whenComplete((hasBegun, refused) -> {
+        var _ = leader.submit(command).whenComplete((hasBegun, refused) -> {
             if (refused != null) {
                 LOG.warn("app {}: could not start the scheduled checkpoint yet", appId, refused);
             } else if (hasBegun) {

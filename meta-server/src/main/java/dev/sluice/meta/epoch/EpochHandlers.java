@@ -69,7 +69,7 @@ public final class EpochHandlers {
                 return;
             }
             Set<Integer> apps = ids(state, names);
-            var unused = driver.mark(apps, MARK_MS_MAX)
+            var _ = driver.mark(apps, MARK_MS_MAX)
                     .thenAccept(epoch -> answer.complete(
                             epoch > 0
                                     ? marked(ErrorCode.ERR_OK, "").setEpoch(epoch)

@@ -74,7 +74,7 @@ public final class KeptEpochDriver implements StateListener, ReportListener {
         loop.schedule(TICK_MS, () -> tick(mine));
         long agreedMs = leader.clock().lastAgreedMs();
         if (!KeptEpochs.expire(leader.state(), agreedMs).isEmpty()) {
-            var unused = leader.submit((state, wallMs) -> new Decision<>(true, KeptEpochs.expire(state, agreedMs)))
+            var _ = leader.submit((state, wallMs) -> new Decision<>(true, KeptEpochs.expire(state, agreedMs)))
                     .exceptionally(failure -> {
                         LOG.warn("Expired epochs could not be released: {}", failure.toString());
                         return false;

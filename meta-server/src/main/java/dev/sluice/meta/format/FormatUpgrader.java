@@ -125,7 +125,7 @@ public final class FormatUpgrader implements StateListener {
         }
         Map<HostPort, CompletableFuture<Answer>> asked = new HashMap<>();
         otherMetaServers.get().forEach(server -> asked.put(server, queryServer(server)));
-        var unused = CompletableFuture.allOf(asked.values().toArray(CompletableFuture[]::new))
+        var _ = CompletableFuture.allOf(asked.values().toArray(CompletableFuture[]::new))
                 .thenRun(() -> loop.execute(() -> {
                     if (of == term) {
                         Map<HostPort, Integer> newest = new HashMap<>(nodes.get());
@@ -158,14 +158,13 @@ public final class FormatUpgrader implements StateListener {
             updateStatus("; all servers support version " + shared + ", but the option raise_format is off on "
                     + String.join(", ", holders));
         } else {
-            var unused = leader.submit((state, wallMs) -> decideRaise(state, shared))
-                    .whenComplete((outcome, failure) -> {
-                        if (failure == null) {
-                            LOG.info("{}", outcome);
-                        } else {
-                            LOG.warn("Could not raise the format version; will retry", failure);
-                        }
-                    });
+            var _ = leader.submit((state, wallMs) -> decideRaise(state, shared)).whenComplete((outcome, failure) -> {
+                if (failure == null) {
+                    LOG.info("{}", outcome);
+                } else {
+                    LOG.warn("Could not raise the format version; will retry", failure);
+                }
+            });
         }
     }
 

@@ -12,6 +12,7 @@ import dev.sluice.meta.state.PartitionRecord.PartitionsConfigured;
 import dev.sluice.meta.state.PartitionRecord.PartitionsSuspended;
 import dev.sluice.meta.state.PartitionRecord.PartitionsSuspended.Suspension;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -102,7 +103,7 @@ public final class NodeRestartPlanner {
                 records.add(new NodeRegistered(node, arrived.incarnation(), view.wallMs()));
             }
         }
-        return records;
+        return Collections.unmodifiableList(records);
     }
 
     /** For formats that cannot record a suspension: trusts the best arriving copy, or leaves the partition to the other members. */

@@ -128,7 +128,7 @@ public final class Reachability {
                 .flatMap(node -> findBlame(node, isBarred.test(node)).stream())
                 .max(Comparator.comparingInt((Blame blame) -> blame.peers().size())
                         .thenComparing(blame -> isBarred.test(blame.node()))
-                        .thenComparing(blame -> -neededBy.getOrDefault(blame.node(), 0))
+                        .thenComparingInt(blame -> -neededBy.getOrDefault(blame.node(), 0))
                         .thenComparing(blame -> !blame.node().host().equals(leaderHost))
                         .thenComparing(Blame::node));
     }

@@ -83,7 +83,7 @@ public final class ImageStore {
     /** Reads the whole image. If that fails, the image is discarded and the failure is thrown. */
     public void verify(Image image) throws IOException {
         try {
-            var unused = ImageFile.check(files, image.path());
+            var _ = ImageFile.check(files, image.path());
         } catch (IOException e) {
             if (e instanceof DamagedImageException || !files.exists(image.path())) {
                 discard(image, e);

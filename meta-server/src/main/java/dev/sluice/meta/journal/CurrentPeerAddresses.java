@@ -69,13 +69,12 @@ final class CurrentPeerAddresses implements InvocationHandler {
     }
 
     private static @Nullable RaftRpcRequestProto headerOf(@Nullable Object request) {
-        if (request instanceof AppendEntriesRequestProto entries) {
-            return entries.getServerRequest();
-        } else if (request instanceof RequestVoteRequestProto vote) {
-            return vote.getServerRequest();
-        } else if (request instanceof InstallSnapshotRequestProto image) {
-            return image.getServerRequest();
-        }
-        return request instanceof StartLeaderElectionRequestProto election ? election.getServerRequest() : null;
+        return switch (request) {
+            case AppendEntriesRequestProto entries -> entries.getServerRequest();
+            case RequestVoteRequestProto vote -> vote.getServerRequest();
+            case InstallSnapshotRequestProto image -> image.getServerRequest();
+            case StartLeaderElectionRequestProto election -> election.getServerRequest();
+            case null, default -> null;
+        };
     }
 }

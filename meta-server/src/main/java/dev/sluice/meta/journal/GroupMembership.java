@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -168,7 +169,7 @@ public final class GroupMembership {
             RatisOptions.Member member = options.members().get(i);
             founders.add(peer(MemberId.at(i), addressOf(member), member.clients()));
         }
-        return founders;
+        return Collections.unmodifiableList(founders);
     }
 
     /** The members, sorted by address; empty until this member has opened its log and has a configuration. */
@@ -234,6 +235,7 @@ public final class GroupMembership {
     }
 
     /** The quorum of each part of the configuration; empty until there is a configuration. */
+    @SuppressWarnings("ReferenceEquality")
     List<Majority> majorities() {
         Opened open = opened;
         RaftServer.Division division = division();

@@ -192,7 +192,7 @@ public final class RatisJournal implements Journal {
     }
 
     private void logDiskProblem() {
-        var unused = probe.test().thenAccept(problem -> {
+        var _ = probe.test().thenAccept(problem -> {
             if (hasDiskProblem.getAndSet(problem.isPresent()) != problem.isPresent() && !closed) {
                 problem.ifPresentOrElse(
                         cause -> LOG.error("The disk of the journal in {}. Repair or replace the disk", cause),
@@ -244,7 +244,7 @@ public final class RatisJournal implements Journal {
         try {
             RaftLog log = running.getDivision(members.group()).getRaftLog();
             // Not on the caller's event loop: the log's lock may be held by a thread that waits for the disk.
-            var unused = CompletableFuture.completedFuture(index)
+            var _ = CompletableFuture.completedFuture(index)
                     .thenComposeAsync(log::purge, watch)
                     .whenComplete((purged, failure) -> {
                         if (failure != null) {
@@ -373,7 +373,7 @@ public final class RatisJournal implements Journal {
         // Ratis compares this path with the resolved paths of the images that it receives.
         List<File> storage = List.of(ImageStorage.resolved(options.directory()));
         RaftProperties properties = new RaftProperties() {
-            /** A stored property would be split at commas, and variables in it would be substituted. */
+            // A stored property would be split at commas, and variables in it would be substituted.
             @Override
             public List<File> getFiles(String name, List<File> defaults) {
                 return name.equals(RaftServerConfigKeys.STORAGE_DIR_KEY) ? storage : super.getFiles(name, defaults);

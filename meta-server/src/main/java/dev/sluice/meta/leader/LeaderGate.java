@@ -241,7 +241,7 @@ public final class LeaderGate {
             reply(answer, responder);
             long patienceMs = header.timeoutMs() * PATIENCE_PERCENT / 100;
             long waitMs = Math.max(WAIT_MS_MIN, Math.min(patienceMs, WAIT_MS_MAX));
-            var unused = submit(
+            var _ = submit(
                             command.apply(request),
                             decided -> served.apply(decided, PatientRequest.limitWait(responder, waitMs))
                                     .thenApply(now -> decided),
@@ -328,13 +328,11 @@ public final class LeaderGate {
                 long delayMs = header.timeoutMs() > 0
                         ? Math.min(header.timeoutMs() * DELAY_PERCENT / 100, DELAY_MS_MAX)
                         : DELAY_MS_MAX;
-                CompletableFuture<Void> unused = ready.apply(delayMs)
-                        .thenRun(answer)
-                        .exceptionally(failure -> {
-                            LOG.error("{} from {} failed: {}", rpc, caller.remote(), truncateForLog(request), failure);
-                            responder.fail(ErrorCode.ERR_UNKNOWN);
-                            return null;
-                        });
+                CompletableFuture<Void> _ = ready.apply(delayMs).thenRun(answer).exceptionally(failure -> {
+                    LOG.error("{} from {} failed: {}", rpc, caller.remote(), truncateForLog(request), failure);
+                    responder.fail(ErrorCode.ERR_UNKNOWN);
+                    return null;
+                });
             }
         });
     }
@@ -358,7 +356,7 @@ public final class LeaderGate {
     }
 
     private static <R extends TBase<?, ?>> void reply(CompletableFuture<R> answer, Responder<R> responder) {
-        var unused = answer.whenComplete((reply, unknownOutcome) -> {
+        var _ = answer.whenComplete((reply, unknownOutcome) -> {
             if (unknownOutcome == null) {
                 responder.reply(reply);
             } else {

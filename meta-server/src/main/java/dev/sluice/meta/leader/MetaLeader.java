@@ -237,7 +237,7 @@ public final class MetaLeader {
     }
 
     private void propose(byte[] entry, Consumer<ProposeOutcome> then) {
-        CompletableFuture<Void> unused =
+        CompletableFuture<Void> _ =
                 journal.propose(entry).thenAccept(outcome -> loop.execute(() -> then.accept(outcome)));
     }
 

@@ -73,7 +73,7 @@ final class AppMeasurement {
         PartitionSizeRequest request = new PartitionSizeRequest(
                         Wire.gpid(partition.gpid()), COUNTED_ROWS_MAX / partitions.size())
                 .setForQuota(forQuota);
-        var unused = nodes.measure(primary, request).whenComplete((reply, failure) -> {
+        var _ = nodes.measure(primary, request).whenComplete((reply, failure) -> {
             if (failure != null) {
                 Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
                 fail(partition, primary + " did not answer: " + (cause == null ? failure : cause).getMessage());

@@ -63,7 +63,7 @@ final class HoldDriver {
     }
 
     private void submit() {
-        var unused = leader.submit((state, wallMs) -> {
+        var _ = leader.submit((state, wallMs) -> {
                     List<LoadChanged> records = next(state, wallMs);
                     return records.isEmpty() ? Decision.reply(false) : faults.propose(true, records);
                 })

@@ -112,7 +112,7 @@ final class LoadDecisions {
         askedAtMs.put(appId, atMs);
         loop.schedule(atMs - nowMs, () -> {
             if (leading) {
-                var unused = submit(appId, true, this::nextChanges);
+                var _ = submit(appId, true, this::nextChanges);
             } else {
                 asking.remove(appId);
             }
@@ -161,7 +161,7 @@ final class LoadDecisions {
                     ? Decision.reply(Boolean.FALSE)
                     : withEndTime(state, load, faults.propose(!records.isEmpty(), records));
         });
-        var unused = result.whenComplete((changed, failure) -> loop.execute(() -> {
+        var _ = result.whenComplete((changed, failure) -> loop.execute(() -> {
             if (failure instanceof ChangeTooLongException) {
                 // A retry would be just as large.
                 LoadError error = new LoadError(

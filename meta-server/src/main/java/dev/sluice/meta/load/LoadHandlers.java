@@ -289,7 +289,7 @@ public final class LoadHandlers {
             ExportVerdict verdict,
             CompletableFuture<StartBulkLoadResponse> answer) {
         List<ManifestPin> pins = set.pins();
-        var unused = SizeGuard.check(state, load.plan(), set.size(), SizeGuard.now(leader), driver.nodes())
+        var _ = SizeGuard.check(state, load.plan(), set.size(), SizeGuard.now(leader), driver.nodes())
                 .thenCombine(
                         QuotaCheck.check(state, load.plan().appId(), set.size(), driver.nodes()),
                         SizeGuard.Verdict::orRejected)

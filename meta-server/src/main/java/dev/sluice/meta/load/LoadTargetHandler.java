@@ -259,7 +259,7 @@ public record LoadTargetHandler(
             if (!client.has(Right.OPERATE)) {
                 metaBackups.requireOutside(state, app, store.describe(probe));
             }
-            var unused = store.size(probe);
+            var _ = store.size(probe);
         }
         return new StoreDirectory(
                 stores.require(found.provider()).describe(found.path()),

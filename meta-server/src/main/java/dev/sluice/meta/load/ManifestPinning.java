@@ -102,7 +102,7 @@ final class ManifestPinning {
     private void fail(int appId, long loadId, LoadError error) {
         endRead(loadId);
         LOG.warn("app {}: load {}: {}", appId, loadId, error);
-        var unused = decisions.change(appId, now -> now.decideFailed(loadId, error));
+        var _ = decisions.change(appId, now -> now.decideFailed(loadId, error));
     }
 
     /** Repeats the check until every primary that it needs has answered, as the download would have to wait for them too. */
@@ -124,7 +124,7 @@ final class ManifestPinning {
             endRead(plan.loadId());
             return;
         }
-        var unused = SizeGuard.check(leader.state(), plan, set.size(), SizeGuard.now(leader), nodes)
+        var _ = SizeGuard.check(leader.state(), plan, set.size(), SizeGuard.now(leader), nodes)
                 .thenApply(SizeGuard.Verdict::rejection)
                 .thenCombine(
                         QuotaCheck.check(leader.state(), plan.appId(), set.size(), nodes),
@@ -160,7 +160,7 @@ final class ManifestPinning {
             return;
         }
         int next = AppLoad.nextToPin(from, set.pins().size());
-        var unused = decisions
+        var _ = decisions
                 .change(appId, load -> pinOrRefuse(load, loadId, set, from))
                 .whenComplete((changed, failure) -> {
                     if (next < set.pins().size() && Boolean.TRUE.equals(changed)) {

@@ -72,7 +72,7 @@ final class ManifestReader implements AutoCloseable {
                         ErrorCode.ERR_TIMEOUT,
                         Remedy.RETRY));
         StopSignal.Registration onClose = stop.onStop(() -> work.result().cancel(false));
-        var unused = work.result().whenComplete((set, failure) -> {
+        var _ = work.result().whenComplete((set, failure) -> {
             onClose.close();
             if (failure == null) {
                 onRead.accept(set);

@@ -195,7 +195,7 @@ public record PrefetchHandler(MetaLeader leader, LoadDriver driver, LoadOptions 
     }
 
     private void send(HostPort node, LoadPrefetchRequest request) {
-        var unused = rpc.call(node, InternalRpcs.LOAD_PREFETCH, RequestHeader.toServer(FORWARD_MS), request)
+        var _ = rpc.call(node, InternalRpcs.LOAD_PREFETCH, RequestHeader.toServer(FORWARD_MS), request)
                 .whenComplete((reply, failure) -> {
                     if (failure != null) {
                         LOG.debug("{} did not take a prefetch hint: {}", node, failure.toString());

@@ -64,7 +64,7 @@ final class SizeRecheck {
     }
 
     private void check(AppLoad load, long now, long rows) {
-        var unused = SizeGuard.check(leader.state(), load.plan(), load.setSize().orElseThrow(), now, nodes)
+        var _ = SizeGuard.check(leader.state(), load.plan(), load.setSize().orElseThrow(), now, nodes)
                 .thenApply(SizeGuard.Verdict::rejection)
                 .whenComplete((rejection, failure) -> loop.execute(() -> {
                     if (failure != null) {
@@ -87,7 +87,7 @@ final class SizeRecheck {
 
     private void reject(AppLoad load, LoadError error) {
         LOG.warn("app {}: load {}: {}", load.plan().appId(), load.loadId(), error);
-        var unused = decisions
+        var _ = decisions
                 .change(load.plan().appId(), latest -> latest.decideFailed(load.loadId(), error))
                 .whenComplete((changed, failure) -> loop.schedule(RETRY_MS, () -> end(load)));
     }

@@ -146,7 +146,7 @@ public final class StoreLookup {
         if (claimed.isEmpty()) {
             start(lookup, where, task);
         }
-        var unused = lookup.work.result().whenComplete((found, failure) -> {
+        var _ = lookup.work.result().whenComplete((found, failure) -> {
             if (failure == null) {
                 answer.complete(found);
             } else {
@@ -217,7 +217,7 @@ public final class StoreLookup {
         long limitMs = (timeoutMs > 0 ? timeoutMs : DEFAULT_TIMEOUT_MS) * 9 / 10;
         CompletableFuture<T> answer = new CompletableFuture<>();
         EventLoop.Timer limit = timer.schedule(limitMs, () -> answer.completeExceptionally(onTimeout.apply(limitMs)));
-        var unused = answer.whenComplete((found, failure) -> limit.cancel());
+        var _ = answer.whenComplete((found, failure) -> limit.cancel());
         return answer;
     }
 

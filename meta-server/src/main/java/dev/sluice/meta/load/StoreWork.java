@@ -20,7 +20,7 @@ public final class StoreWork<T> {
     public StoreWork(EventLoop timer) {
         this.timer = timer;
         this.progressMs = timer.nowMs();
-        var unused = result.whenComplete((answer, failure) -> stop.stop());
+        var _ = result.whenComplete((answer, failure) -> stop.stop());
     }
 
     public CompletableFuture<T> result() {

@@ -136,7 +136,7 @@ public final class GroupJoiner implements AutoCloseable {
         all.addAll(told);
         for (HostPort server : all) {
             if (!server.equals(self) && asked.add(server)) {
-                var unused = others.call(server, MemberCommands.JOIN, words)
+                var _ = others.call(server, MemberCommands.JOIN, words)
                         .whenComplete((answer, failure) -> loop.execute(() -> {
                             asked.remove(server);
                             onAnswer(server, answer, failure);

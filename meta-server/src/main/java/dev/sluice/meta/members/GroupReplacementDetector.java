@@ -143,7 +143,7 @@ public final class GroupReplacementDetector {
             return;
         }
         long startMs = loop.nowMs();
-        var unused = (asksRivals ? queryRivals() : queryAll(unseen))
+        var _ = (asksRivals ? queryRivals() : queryAll(unseen))
                 .whenComplete((nothing, failure) -> loop.execute(() -> {
                     if (!replaced) {
                         LOG.info(
@@ -217,7 +217,7 @@ public final class GroupReplacementDetector {
             Optional<GroupEnd> reasonToStop = findReasonToStop(theirs);
             replaced = reasonToStop.isPresent();
             // Announce before stopping, because the rival cannot query a stopped server.
-            var unused = others.announceTo(server, own)
+            var _ = others.announceTo(server, own)
                     .whenComplete((answer, failure) -> loop.execute(() -> reasonToStop.ifPresent(onEnded)));
         }
     }

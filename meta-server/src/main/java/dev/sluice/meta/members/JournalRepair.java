@@ -155,7 +155,7 @@ public final class JournalRepair implements AutoCloseable {
                             .thenAccept(answer -> answers.put(server, answer)))
                     .toArray(CompletableFuture<?>[]::new);
             // A failed call leaves its server out of the answers, and the warning names it.
-            var unused = CompletableFuture.allOf(calls)
+            var _ = CompletableFuture.allOf(calls)
                     .whenComplete((nothing, failure) -> loop.execute(() -> onAnswers(answers)));
         }
 

@@ -190,7 +190,7 @@ final class MembershipChanges {
     private Answer begin(String what, String step, CompletableFuture<Void> done) {
         LOG.info("Changing the membership of meta group {}: {}", members.addresses(), step);
         change = new Change(what, done);
-        var unused = done.whenComplete((nothing, failure) -> {
+        var _ = done.whenComplete((nothing, failure) -> {
             if (failure == null) {
                 LOG.info("Membership change completed: {}; the meta group is now {}", step, members.addresses());
             } else {

@@ -54,7 +54,7 @@ public final class RemovalWatch {
         loop.schedule(INTERVAL_MS, () -> {
             if (members.nameIfLeaderKnown().isEmpty()) {
                 start(loop, onSuperseded);
-                var unused = ask().thenAccept(verdict -> {
+                var _ = ask().thenAccept(verdict -> {
                     if (verdict.status() == Status.SUPERSEDED) {
                         onSuperseded.run();
                     }

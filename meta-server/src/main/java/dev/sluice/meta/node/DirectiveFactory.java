@@ -18,6 +18,7 @@ import dev.sluice.wire.internal.LoadDirective;
 import dev.sluice.wire.internal.LogPosition;
 import dev.sluice.wire.internal.PartitionDirective;
 import dev.sluice.wire.internal.WireTimeline;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -148,7 +149,7 @@ final class DirectiveFactory {
         }
         Set<HostPort> nodes = new HashSet<>(partition.configuration().members());
         nodes.addAll(learners.signatures(partition.gpid()).keySet());
-        return nodes;
+        return Collections.unmodifiableSet(nodes);
     }
 
     private static PartitionDirective removalDirective(Gpid gpid) {

@@ -322,7 +322,7 @@ public final class GuardianDriver implements StateListener, ReportListener {
         underWay = true;
         List<Gpid> looked = due.stream().limit(PARTITIONS_MAX).toList();
         looked.forEach(due::remove);
-        var unused = leader.submit((state, wallMs) -> decide(state, looked)).whenComplete((plan, failure) -> {
+        var _ = leader.submit((state, wallMs) -> decide(state, looked)).whenComplete((plan, failure) -> {
             underWay = false;
             if (failure != null) {
                 LOG.debug("The guardian's plan was not recorded", failure);
@@ -442,7 +442,7 @@ public final class GuardianDriver implements StateListener, ReportListener {
         OptionalLong agreedMs = leader.clock().agreedMs();
         for (App app : leader.state().apps()) {
             if (findExpiry(app, agreedMs).isPresent()) {
-                var unused = leader.submit((state, wallMs) -> state.findApp(app.id())
+                var _ = leader.submit((state, wallMs) -> state.findApp(app.id())
                         .flatMap(current -> findExpiry(current, leader.clock().agreedMs()))
                         .map(record -> Decision.record(app.id(), record))
                         .orElseGet(() -> Decision.reply(app.id())));

@@ -190,11 +190,10 @@ public final class LeaderPortWatch {
                     against,
                     self);
             // In turn, because a silent witness may be down.
-            var unused = handOver.apply(against.get(transfers++ % against.size()))
-                    .exceptionally(failure -> {
-                        LOG.warn("The leadership transfer was not confirmed: {}", failure.getMessage());
-                        return null;
-                    });
+            var _ = handOver.apply(against.get(transfers++ % against.size())).exceptionally(failure -> {
+                LOG.warn("The leadership transfer was not confirmed: {}", failure.getMessage());
+                return null;
+            });
         }
 
         group.stream().filter(member -> !member.equals(self)).forEach(this::ask);
@@ -217,7 +216,7 @@ public final class LeaderPortWatch {
     /** A follower that does not answer is also a witness if the replica servers are missing too. */
     private void ask(HostPort follower) {
         Probe ownEnd = new Probe().setFailed(isBad(follower));
-        var unused = rpc.call(follower, InternalRpcs.PROBE_BACK, RequestHeader.toServer(ANSWER_MS), ownEnd)
+        var _ = rpc.call(follower, InternalRpcs.PROBE_BACK, RequestHeader.toServer(ANSWER_MS), ownEnd)
                 .whenComplete((reply, failure) -> loop.execute(() -> {
                     if (reply != null) {
                         answers.put(follower, new Answer(loop.nowMs(), reply));

@@ -519,7 +519,7 @@ public final class NodeRegistry implements StateListener {
      */
     private void holdUntilSettled(NodeSession session, RpcStream<NodeStreamDown> stream) {
         session.hold();
-        var unused = leader.submit((state, wallMs) -> Decision.reply(state.clusterId()))
+        var _ = leader.submit((state, wallMs) -> Decision.reply(state.clusterId()))
                 .thenAccept(settled -> {
                     session.release(stream);
                     directives.flush(session);

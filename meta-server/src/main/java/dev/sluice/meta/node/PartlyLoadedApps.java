@@ -113,7 +113,7 @@ public final class PartlyLoadedApps implements StateListener, ReportListener {
     }
 
     private void recordLost(int appId, long loadId) {
-        var unused = leader.submit((state, wallMs) -> isLost(state, appId, loadId)
+        var _ = leader.submit((state, wallMs) -> isLost(state, appId, loadId)
                         ? Decision.record(
                                 true,
                                 new HistoryRestored(
@@ -133,7 +133,7 @@ public final class PartlyLoadedApps implements StateListener, ReportListener {
     }
 
     private void mark(int appId) {
-        var unused = leader.submit((state, wallMs) -> state.findApp(appId)
+        var _ = leader.submit((state, wallMs) -> state.findApp(appId)
                                 .filter(app -> !PartlyLoaded.isMarked(app))
                                 .isPresent()
                         ? new Decision<>(true, PartlyLoaded.mark(appId, state.format()))

@@ -99,7 +99,7 @@ public final class WriteHolds implements ReportListener {
 
     /** The entry of a failed command may still be committed. A later command is answered only once that is known. */
     private void endWhenDecided(int appId, Hold hold) {
-        var unused = leader.submit((state, wallMs) -> Decision.reply(true)).whenComplete((done, failure) -> {
+        var _ = leader.submit((state, wallMs) -> Decision.reply(true)).whenComplete((done, failure) -> {
             if (failure == null) {
                 holds.remove(appId, hold);
                 refresh.accept(partitionsOf(appId));

@@ -17,6 +17,7 @@ import dev.sluice.meta.state.RecordedLoad;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.internal.LoadGoal;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -77,7 +78,7 @@ final class RecoveredLoads {
         changes.add(new LoadChange.HoldChanged(load.holdOrNew().approved(new TreeMap<>(), 0)));
         List<MetaRecord> records = new ArrayList<>(List.of(new LoadRecord.LoadStarted(load.plan())));
         changes.forEach(change -> records.add(new LoadRecord.LoadChanged(appId, load.loadId(), change)));
-        return records;
+        return Collections.unmodifiableList(records);
     }
 
     /** The record that marks the app if a partition lacks a load. */

@@ -119,7 +119,7 @@ final class BackupAndRecoveryTest {
 
     @Test
     void aFailedSearchForTemporaryFilesDoesNotFailTheBackup() {
-        var unused = stores.with("local", new FaultyBlockStore(LocalBlockStore.ofAbsolutePaths()).failDiscards());
+        var _ = stores.with("local", new FaultyBlockStore(LocalBlockStore.ofAbsolutePaths()).failDiscards());
 
         backUp();
 
@@ -132,7 +132,7 @@ final class BackupAndRecoveryTest {
     void aBackupAndItsReadOutlastAFaultOfEachRequest(Answer fault) {
         Set<String> seen = new HashSet<>();
         StoreTime virtualTime = new InMemoryBlockStore();
-        var unused = stores.with(
+        var _ = stores.with(
                 "local",
                 new InterceptedStore(
                         LocalBlockStore.ofAbsolutePaths(),
@@ -186,7 +186,7 @@ final class BackupAndRecoveryTest {
         CompletableFuture<StartRecoveryResponse> early = command.start(request);
         second.time.runDue();
         assertThat(Wire.error(early.join().getErr())).isEqualTo(ErrorCode.ERR_BUSY);
-        var unused = command.start(request);
+        var _ = command.start(request);
         finishStoreWork();
 
         assertThat(command.start(request).join().getHintMessage()).contains("used the meta backup", "is draining");
@@ -204,7 +204,7 @@ final class BackupAndRecoveryTest {
     void retryOfAnEarlierClientJoinsTheRecovery() {
         backUp();
         ClusterRecoveryCommand command = commandOf("c-1");
-        var unused = command.start(request());
+        var _ = command.start(request());
         CompletableFuture<StartRecoveryResponse> retry = command.start(request());
         finishStoreWork();
 

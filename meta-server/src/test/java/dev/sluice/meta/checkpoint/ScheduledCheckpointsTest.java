@@ -263,7 +263,7 @@ final class ScheduledCheckpointsTest {
     @Test
     void damageInvalidatesAnEarlierVerification() throws Exception {
         List<Long> epochs = completeThenHang(2, 2);
-        var unused = delete(epochs.get(0), true);
+        var _ = delete(epochs.get(0), true);
         time.advance(10_000);
         storeHangs = false;
         hungTasks.get(0).run();

@@ -69,7 +69,7 @@ final class FormatUpgraderTest {
         leader.start();
         journal.lead();
         time.runDue();
-        var unused = leader.submit((state, wallMs) -> Decision.record(
+        var _ = leader.submit((state, wallMs) -> Decision.record(
                 "", new ClusterCreated("c-1", 1, FunctionLevel.STEADY), new NodeRegistered(NODE, 1, 1)));
         time.runDue();
     }
@@ -96,7 +96,7 @@ final class FormatUpgraderTest {
         if (history != null) {
             envs.put("replica.keep_writes_seconds", history);
         }
-        var unused = leader.submit((state, wallMs) -> Decision.record(
+        var _ = leader.submit((state, wallMs) -> Decision.record(
                 "", new FormatRaised(format), new AppCreated(1, "counters", "pegasus", 1, 1, envs, true, false, 1)));
         answerAsThisRelease();
         time.advance(A_WHILE_MS);

@@ -38,7 +38,7 @@ class RaftLinkTest {
             assertThat(link.isUsable(System.nanoTime() + TimeUnit.SECONDS.toNanos(60)))
                     .isFalse();
         } finally {
-            var unused = group.shutdownGracefully(0, 0, TimeUnit.SECONDS).syncUninterruptibly();
+            var _ = group.shutdownGracefully(0, 0, TimeUnit.SECONDS).syncUninterruptibly();
         }
     }
 }

@@ -103,6 +103,10 @@ class RatisJournalTest extends JournalContract {
     /** S2.8. */
     @Test
     void logBeforeTwoImagesIsPurgedAndTheRestIsReplayed() throws IOException {
+        purgeAndReplay();
+    }
+
+    private void purgeAndReplay() throws IOException {
         MetaState first = MetaState.EMPTY.replay(List.of(new ClusterCreated("c-1", 1, FunctionLevel.STEADY)));
         MetaState second = first.replay(List.of(new FunctionLevelSet(FunctionLevel.LIVELY)));
         try (RatisJournal journal = open()) {
@@ -213,7 +217,7 @@ class RatisJournalTest extends JournalContract {
 
     @Test
     void gapBetweenImagesAndLogIsRejected() throws IOException {
-        logBeforeTwoImagesIsPurgedAndTheRestIsReplayed();
+        purgeAndReplay();
         try (Stream<Path> files = Files.list(directory.resolve("m0-images"))) {
             for (Path file : files.toList()) {
                 Files.delete(file);
@@ -255,7 +259,7 @@ class RatisJournalTest extends JournalContract {
         try (Journal journal = open()) {
             journal.start(heard);
             untilLeading(heard, journal);
-            var unused = journal.propose(bytes("one"));
+            var _ = journal.propose(bytes("one"));
             await().untilAsserted(() -> assertThat(heard.log).anyMatch(each -> each.startsWith("failed")));
             assertThat(journal.isLeaderLeaseValid()).isFalse();
         }

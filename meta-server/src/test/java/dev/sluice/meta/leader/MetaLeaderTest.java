@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.common.time.testing.VirtualTime;
 import dev.sluice.meta.journal.Journal;
-import dev.sluice.meta.journal.ProposeOutcome;
 import dev.sluice.meta.journal.testing.InMemoryJournal;
 import dev.sluice.meta.state.AppRecord;
 import dev.sluice.meta.state.ClusterRecord;
@@ -234,7 +233,7 @@ class MetaLeaderTest {
 
     @Test
     void anEntryThatCannotBeReadStopsTheServerRatherThanBeingSkipped() {
-        CompletableFuture<ProposeOutcome> unused = journal.propose("{\"format\":99}".getBytes(UTF_8));
+        var _ = journal.propose("{\"format\":99}".getBytes(UTF_8));
         time.runDue();
         assertThat(fatal).hasSize(1);
         assertThat(fatal.get(0)).rootCause().hasMessageContaining("format 99");

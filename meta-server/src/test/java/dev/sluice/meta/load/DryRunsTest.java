@@ -28,7 +28,7 @@ final class DryRunsTest {
 
     @Test
     void aResultThatArrivesBetweenTwoRetriesAnswersOnlyTheNext() {
-        var unused = ask("ann", "orders");
+        var _ = ask("ann", "orders");
         nowMs += TIMEOUT_MS + 100;
         attempts.get(0).complete(new StartBulkLoadResponse());
         nowMs += 100;
@@ -39,7 +39,7 @@ final class DryRunsTest {
 
     @Test
     void aResultThatNobodyFetchesIsForgotten() {
-        var unused = ask("ann", "orders");
+        var _ = ask("ann", "orders");
         nowMs += TIMEOUT_MS + 100;
         attempts.get(0).complete(new StartBulkLoadResponse());
         nowMs += 31_000;

@@ -85,7 +85,7 @@ final class LoadDriverTest extends LoadLeaderFixture {
         // Both are queued before the driver sees that everything is staged, so the cancel finds DOWNLOADED.
         CompletableFuture<AppPhase> phase = new CompletableFuture<>();
         loop.execute(() -> {
-            var unused = leader.submit((state, wallMs) -> Decision.record(
+            var _ = leader.submit((state, wallMs) -> Decision.record(
                     true, LoadDecisions.records(downloading, staged).toArray(MetaRecord[]::new)));
             var unusedToo = leader.submit((state, wallMs) -> {
                 AppLoad load = state.loads().find(1).orElseThrow();

@@ -77,7 +77,7 @@ final class StoreLookupTest {
 
     @Test
     void aLateAnswerDecidesNothing() {
-        var unused = ask("/sound/orders", () -> {
+        var _ = ask("/sound/orders", () -> {
             time.advance(1_000);
             return "late";
         });
@@ -88,7 +88,7 @@ final class StoreLookupTest {
     @Test
     void waitingRequestsAreBoundedUntilTheStoreWakes() {
         for (int count = 0; count < StoreLookup.PENDING_MAX; count++) {
-            var unused = ask("/stuck/orders", () -> "late");
+            var _ = ask("/stuck/orders", () -> "late");
         }
         time.advance(1_000);
 
@@ -130,7 +130,7 @@ final class StoreLookupTest {
     @CsvSource({"alice, 1000, true", "bob, 1000, false", "alice, 6000, false"})
     void aLateAnswerServesOnlyAPromptRepetitionByTheSameUser(String user, long afterMs, boolean isServed) {
         Callable<String> question = () -> "found";
-        var unused = ask("/stuck/orders", question);
+        var _ = ask("/stuck/orders", question);
         time.advance(1_000);
         stuck.forEach(Runnable::run);
         time.advance(afterMs);

@@ -33,7 +33,7 @@ final class WriteHoldsTest {
         when(leader.state())
                 .thenReturn(MetaState.EMPTY.replay(List.of(
                         new AppRecord.AppCreated(1, "orders", "pegasus", 2, 3, new TreeMap<>(), true, false, 1))));
-        var unused = holds.during(1, hold -> {
+        var _ = holds.during(1, hold -> {
             settled.add(hold);
             return new CompletableFuture<>();
         });

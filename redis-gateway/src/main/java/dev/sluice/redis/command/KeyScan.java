@@ -110,7 +110,7 @@ final class KeyScan {
             done.complete(this);
             return;
         }
-        var unused = readBatch(at)
+        var _ = readBatch(at)
                 .exceptionallyCompose(failure -> skipApp(at.app(), failure))
                 .whenComplete((nothing, failure) -> {
                     if (failure == null) {

@@ -34,7 +34,7 @@ public final class ReadProbe {
             }
             return true;
         });
-        var unused = listed.completeOnTimeout(false, timeoutMs, TimeUnit.MILLISECONDS)
+        var _ = listed.completeOnTimeout(false, timeoutMs, TimeUnit.MILLISECONDS)
                 .thenAccept(isListed -> {
                     if (!isListed) {
                         problem.complete(Optional.of("no meta leader has answered in " + timeoutMs + " ms"));
@@ -55,7 +55,7 @@ public final class ReadProbe {
         AtomicInteger left = new AtomicInteger(tables.size() * KEYS_PER_APP);
         for (Table table : tables) {
             for (int key = 0; key < KEYS_PER_APP; key++) {
-                var unused = table.withTimeoutMs(timeoutMs)
+                var _ = table.withTimeoutMs(timeoutMs)
                         .exists(new byte[] {(byte) key}, new byte[0])
                         .whenComplete((exists, failure) -> {
                             Optional<String> found = failure == null ? Optional.empty() : describe(failure);

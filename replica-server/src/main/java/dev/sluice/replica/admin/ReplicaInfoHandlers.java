@@ -69,7 +69,7 @@ public final class ReplicaInfoHandlers {
     public static void register(RpcHandlers handlers, Replicas replicas, DataDirectories disks, FileSystem files) {
         ReplicaInfoHandlers instance = new ReplicaInfoHandlers(replicas, disks, files);
         handlers.on(AdminRpcs.QUERY_REPLICA_INFO, Access.CLIENTS, (caller, header, request, responder) -> {
-            var unused = instance.replicas()
+            var _ = instance.replicas()
                     .thenCompose(reply -> request.isTestDisks()
                             ? instance.withDiskProblems(reply)
                             : CompletableFuture.completedFuture(reply))
@@ -80,7 +80,7 @@ public final class ReplicaInfoHandlers {
                 Access.CLIENTS,
                 (caller, header, request, responder) -> responder.reply(instance.apps()));
         handlers.on(AdminRpcs.QUERY_REPLICA_DECREE, Access.CLIENTS, (caller, header, request, responder) -> {
-            var unused = instance.decree(Wire.gpid(request.getPid())).thenAccept(responder::reply);
+            var _ = instance.decree(Wire.gpid(request.getPid())).thenAccept(responder::reply);
         });
     }
 

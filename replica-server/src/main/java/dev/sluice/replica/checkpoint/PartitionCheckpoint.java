@@ -104,6 +104,7 @@ public final class PartitionCheckpoint {
      * @param preparedDecree the last decree that may have been acknowledged to a client
      * @param engine null while unavailable; an unfinished attempt restarts if the engine is replaced
      */
+    @SuppressWarnings("ReferenceEquality")
     public void onTick(@Nullable EngineReader engine, long appliedDecree, long preparedDecree) {
         // A new primary may drop what was prepared and never acknowledged.
         decree = Math.min(decree, preparedDecree);

@@ -117,7 +117,7 @@ final class UploadAttempt {
         int priority = -node.slots().countOf(gpid.appId());
         slot = node.slots()
                 .acquireIn(order.getRoot(), gpid.appId(), gpid.toString(), priority, () -> granted.complete(true));
-        var unused = granted.thenRun(this::launch);
+        var _ = granted.thenRun(this::launch);
     }
 
     private void launch() {
@@ -204,7 +204,7 @@ final class UploadAttempt {
 
     private synchronized void runBy(@Nullable Thread thread) {
         if (thread == null) {
-            var unused = Thread.interrupted(); // clear the interrupt, so that it does not hit the thread's next task
+            var _ = Thread.interrupted(); // clear the interrupt, so that it does not hit the thread's next task
         }
         runner = thread;
     }

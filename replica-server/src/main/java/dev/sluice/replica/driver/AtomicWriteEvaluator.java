@@ -54,6 +54,7 @@ final class AtomicWriteEvaluator {
         this.rows = new PendingRowsOverlay(key -> read(applied.get(), key));
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private byte @Nullable [] read(ReadableRows applied, byte[] key) {
         if (fetched != null && Arrays.equals(fetched.key(), key)) {
             return fetched.value();

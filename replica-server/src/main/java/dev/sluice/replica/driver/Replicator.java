@@ -298,6 +298,7 @@ final class Replicator implements Effect.Handler {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality")
     public void serve(Effect.Serve effect) {
         Role server = replica.role();
         applier.runAfterQueued(() -> {

@@ -98,7 +98,7 @@ final class RoleDriver implements RoleHost {
     /** See {@link Replica#fence}. Thread-safe. */
     void fence(CompletableFuture<?> queued) {
         fences.incrementAndGet();
-        var unused = queued.whenComplete((result, failure) -> loop.execute(() -> {
+        var _ = queued.whenComplete((result, failure) -> loop.execute(() -> {
             if (fences.decrementAndGet() == 0 && !closed) {
                 onViewChanged.run();
             }
@@ -167,6 +167,7 @@ final class RoleDriver implements RoleHost {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality")
     public void perform(Step step) {
         Role before = role;
         role = step.next();

@@ -10,6 +10,7 @@ import dev.sluice.wire.internal.KeptEpochReport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -168,7 +169,7 @@ public final class StoredEpochs {
             members.add(primary);
         }
         members.remove(services.self());
-        return members;
+        return Collections.unmodifiableList(members);
     }
 
     /** Tracks the copies left by earlier runs, so that copies of epochs released in the meantime are deleted. */

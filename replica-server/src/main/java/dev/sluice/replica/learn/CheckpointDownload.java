@@ -90,11 +90,11 @@ final class CheckpointDownload {
     private void keepAlive() {
         EventLoop.Timer timer = downloader.timer().schedule(KEEP_ALIVE_MS, () -> {
             if (!done.isDone() && !stop.isStopped()) {
-                var unused = request(offer.files().get(0), 0, 1, TIMEOUT_MS);
+                var _ = request(offer.files().get(0), 0, 1, TIMEOUT_MS);
                 keepAlive();
             }
         });
-        var unused = done.whenComplete((fetched, failed) -> timer.cancel());
+        var _ = done.whenComplete((fetched, failed) -> timer.cancel());
     }
 
     private CompletableFuture<LearnFileReply> request(LearnFile file, long offset, int length, int timeoutMs) {
@@ -148,7 +148,7 @@ final class CheckpointDownload {
         }
         try {
             directory.finish();
-            var unused = downloader
+            var _ = downloader
                     .rpc()
                     .call(
                             offer.primary(),
@@ -192,7 +192,7 @@ final class CheckpointDownload {
             CompletableFuture<LearnFileReply> answered =
                     request(wanted, offset, length, timeoutMs).copy();
             StopSignal.Registration registration = stop.onStop(() -> answered.cancel(false));
-            var unused = answered.whenComplete((reply, lost) -> {
+            var _ = answered.whenComplete((reply, lost) -> {
                 registration.close();
                 if (reply != null) {
                     lastChunkMs = downloader.timer().nowMs() - askedAtMs;

@@ -10,6 +10,7 @@ import dev.sluice.replica.replication.LearnAnswer;
 import dev.sluice.wire.internal.LearnKind;
 import dev.sluice.wire.internal.LearnReply;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -52,7 +53,7 @@ final class LearnReplies {
     static List<Mutation> committedOf(List<Mutation> read, CatchUpRequest catchUp, long committed) {
         List<Mutation> usable = new ArrayList<>();
         if (read.isEmpty() || read.get(0).decree() != catchUp.lastCommitted() + 1) {
-            return usable;
+            return Collections.unmodifiableList(usable);
         }
         for (Mutation mutation : read) {
             if (mutation.decree() > committed) {
@@ -63,7 +64,7 @@ final class LearnReplies {
             }
             usable.add(mutation);
         }
-        return usable;
+        return Collections.unmodifiableList(usable);
     }
 
     private static LearnReply ok(LearnKind kind) {

@@ -276,6 +276,7 @@ public final class LearnResponder {
     }
 
     /** Reads the log for a lagging peer. */
+    @SuppressWarnings("ReferenceEquality")
     public void readLog(Effect.ReadLog effect) {
         Role asker = replica.role();
         readLog(effect.fromDecree(), storage.services().settings().limits().prepareBytesMax(), found -> {
@@ -289,6 +290,7 @@ public final class LearnResponder {
      * Reads on a pool. {@code then} gets no mutations if the log is unreadable: the peer is then replaced, or learns from a checkpoint. It
      * gets none after a change of role either, because another primary may have rewritten the log.
      */
+    @SuppressWarnings("ReferenceEquality")
     private void readLog(long fromDecree, int bytesMax, Consumer<List<Mutation>> then) {
         Role reader = replica.role();
         MutationLog log = storage.log();

@@ -24,7 +24,7 @@ final class ReplicaCloser {
     /** Releases the replica, so that its engine directory can be reopened, and runs {@code then} on the disk's maintenance pool. */
     void release(Replica closed, boolean flush, Runnable then) {
         afterLoadWork(closed, () -> {
-            var unused = closed.release(flush)
+            var _ = closed.release(flush)
                     .thenRunAsync(
                             () -> {
                                 awaitUnused(closed);
@@ -49,7 +49,7 @@ final class ReplicaCloser {
     /** Runs the action once the replica's load work has stopped, because a late write would recreate the directory. */
     private void afterLoadWork(Replica closed, Runnable action) {
         CompletableFuture<Boolean> inTime = new CompletableFuture<>();
-        var unused = closed.loads().ended().whenComplete((nothing, failure) -> inTime.complete(true));
+        var _ = closed.loads().ended().whenComplete((nothing, failure) -> inTime.complete(true));
         EventLoop.Timer timer = control.schedule(WORK_END_MS_MAX, () -> inTime.complete(false));
         // Submit from the loop: a new pool thread inherits the submitter's priority, which is low for load threads.
         var unusedToo = inTime.thenAcceptAsync(

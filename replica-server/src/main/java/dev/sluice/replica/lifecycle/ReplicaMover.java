@@ -183,7 +183,7 @@ public final class ReplicaMover {
         ReplicaMove move = new ReplicaMove(parts, replica, route);
         moves.put(Pair.of(route), move);
         announceMoves();
-        var unused = move.start(chosen.get().bytes())
+        var _ = move.start(chosen.get().bytes())
                 .thenAcceptAsync(hasMoved -> onEnded(route, hasMoved), control::execute);
     }
 

@@ -420,7 +420,7 @@ public final class Replicas implements ReplicaLookup {
         control.execute(() -> {
             closed = true;
             // Wait for transitions: a replica that is still being created would keep its engine open.
-            var unused = table.whenSettled().thenRun(() -> noMore.complete(true));
+            var _ = table.whenSettled().thenRun(() -> noMore.complete(true));
         });
         return noMore.thenCompose(nothing -> {
                     List<CompletableFuture<Void>> ended = new ArrayList<>();
@@ -429,7 +429,7 @@ public final class Replicas implements ReplicaLookup {
                         ended.add(done);
                         replica.loop().execute(() -> {
                             replica.close();
-                            var unused = replica.release(true).whenComplete((released, failure) -> done.complete(null));
+                            var _ = replica.release(true).whenComplete((released, failure) -> done.complete(null));
                         });
                     }
                     return CompletableFuture.allOf(ended.toArray(new CompletableFuture<?>[0]));

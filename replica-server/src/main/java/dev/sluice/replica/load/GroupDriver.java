@@ -170,18 +170,13 @@ final class GroupDriver {
     }
 
     private void perform(GroupEffect effect) {
-        if (effect instanceof GroupEffect.SendOrder send) {
-            sendOrder(send);
-        } else if (effect instanceof GroupEffect.ReadAt readAt) {
-            onDownloadSource.accept(readAt.place());
-        } else if (effect instanceof GroupEffect.Propose propose) {
-            propose(propose);
-        } else if (effect instanceof GroupEffect.Report) {
-            target.reportChanged();
-        } else if (effect instanceof GroupEffect.RecheckLater again) {
-            target.loop().schedule(again.afterMs(), () -> applyEvent(view -> group.onTime(view)));
-        } else {
-            throw new IllegalStateException("unhandled effect " + effect);
+        switch (effect) {
+            case GroupEffect.SendOrder send -> sendOrder(send);
+            case GroupEffect.ReadAt readAt -> onDownloadSource.accept(readAt.place());
+            case GroupEffect.Propose propose -> propose(propose);
+            case GroupEffect.Report _ -> target.reportChanged();
+            case GroupEffect.RecheckLater again ->
+                target.loop().schedule(again.afterMs(), () -> applyEvent(view -> group.onTime(view)));
         }
     }
 

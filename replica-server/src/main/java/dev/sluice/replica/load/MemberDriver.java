@@ -240,7 +240,7 @@ final class MemberDriver implements ReplicaLoads {
         }
         slot.releaseAfter(ended());
         // Only after the work has ended, because work that has just started may still reserve space.
-        var unused = ended().whenComplete((nothing, failure) ->
+        var _ = ended().whenComplete((nothing, failure) ->
                 node.reservations(target.loadDirectory()).releaseBelow(target.loadDirectory()));
     }
 
@@ -297,40 +297,40 @@ final class MemberDriver implements ReplicaLoads {
     }
 
     private void perform(MemberEffect effect) {
-        if (effect instanceof MemberEffect.RequestSlot request) {
-            requestSlot(request.order());
-        } else if (effect instanceof MemberEffect.ReleaseSlot) {
-            slot.release();
-        } else if (effect instanceof MemberEffect.Fetch fetch) {
-            StagingAttempt attempt = begin(fetch.order(), fetch.attempt(), false, relay(fetch.order()));
-            new DownloadWatch(
-                            node, target.loop(), fetch.order(), attempt, slot.ticket(), progressReporter::onStallReason)
-                    .start();
-            attempt.startFetch(prefetcher.handOver(), slot.ticket());
-        } else if (effect instanceof MemberEffect.CheckGeneration check) {
-            checkGenerationRetained(check);
-        } else if (effect instanceof MemberEffect.Verify verify) {
-            begin(verify.order(), verify.attempt(), true, Relay.NONE)
-                    .startVerify(set -> onLoop(() -> files.onStaged(set)));
-        } else if (effect instanceof MemberEffect.Stop) {
-            if (work != null) {
-                work.stop();
+        switch (effect) {
+            case MemberEffect.RequestSlot request -> requestSlot(request.order());
+            case MemberEffect.ReleaseSlot _ -> slot.release();
+            case MemberEffect.Fetch fetch -> {
+                StagingAttempt attempt = begin(fetch.order(), fetch.attempt(), false, relay(fetch.order()));
+                new DownloadWatch(
+                                node,
+                                target.loop(),
+                                fetch.order(),
+                                attempt,
+                                slot.ticket(),
+                                progressReporter::onStallReason)
+                        .start();
+                attempt.startFetch(prefetcher.handOver(), slot.ticket());
             }
-        } else if (effect instanceof MemberEffect.Delete delete) {
-            delete(delete.upToLoadId());
-        } else if (effect instanceof MemberEffect.Prepare prepare) {
-            prepare(Publish.of(prepare.order()));
-        } else if (effect instanceof MemberEffect.Flush flush) {
-            target.flushSoon(flush.decree());
-        } else if (effect instanceof MemberEffect.SetTimer set) {
-            target.loop().schedule(set.afterMs(), () -> {
-                // The replica may be closed by now, and can then no longer be queried.
-                if (!closed) {
-                    applyOutcome(load.onTimer(set.timer(), target), "timer expired");
+            case MemberEffect.CheckGeneration check -> checkGenerationRetained(check);
+            case MemberEffect.Verify verify ->
+                begin(verify.order(), verify.attempt(), true, Relay.NONE)
+                        .startVerify(set -> onLoop(() -> files.onStaged(set)));
+            case MemberEffect.Stop _ -> {
+                if (work != null) {
+                    work.stop();
                 }
-            });
-        } else {
-            throw new IllegalStateException("unhandled effect " + effect);
+            }
+            case MemberEffect.Delete delete -> delete(delete.upToLoadId());
+            case MemberEffect.Prepare prepare -> prepare(Publish.of(prepare.order()));
+            case MemberEffect.Flush flush -> target.flushSoon(flush.decree());
+            case MemberEffect.SetTimer set ->
+                target.loop().schedule(set.afterMs(), () -> {
+                    // The replica may be closed by now, and can then no longer be queried.
+                    if (!closed) {
+                        applyOutcome(load.onTimer(set.timer(), target), "timer expired");
+                    }
+                });
         }
     }
 

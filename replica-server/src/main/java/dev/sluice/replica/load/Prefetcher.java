@@ -64,7 +64,7 @@ final class Prefetcher {
         }
         if (isLoading && isFor(order.provider(), order.partitionPath()) && !load.has(order.loadId())) {
             cancelExpiry();
-            var unused = current.stop();
+            var _ = current.stop();
         } else {
             discard();
         }

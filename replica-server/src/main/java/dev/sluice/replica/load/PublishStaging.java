@@ -77,7 +77,7 @@ final class PublishStaging {
                 Run next = new Run(wanted.get());
                 run = next;
                 // Deferred, so that the previous run has released its disk space.
-                var unused = ended.thenRun(() -> target.loop().execute(next::advance));
+                var _ = ended.thenRun(() -> target.loop().execute(next::advance));
             }
         }
         return didHoldBack != findHoldingBack().isPresent();

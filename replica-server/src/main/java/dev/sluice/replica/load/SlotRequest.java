@@ -84,7 +84,7 @@ final class SlotRequest {
         TransferSlots.Ticket held = ticket;
         if (held != null && held.isGranted()) {
             ticket = null;
-            var unused = workEnded.whenComplete((nothing, failure) -> held.release());
+            var _ = workEnded.whenComplete((nothing, failure) -> held.release());
         }
         release();
     }

@@ -175,7 +175,7 @@ final class StagingAttempt {
     void startFetch(CompletableFuture<Optional<PrefetchedFiles>> prefetched, SlotGate slot) {
         CompletableFuture<Optional<PrefetchedFiles>> released = prefetched.copy();
         StopSignal.Registration registration = stop.onStop(() -> released.complete(Optional.empty()));
-        var unused = released.thenAccept(files -> {
+        var _ = released.thenAccept(files -> {
             registration.close();
             startFetch(files, slot);
         });
@@ -311,7 +311,7 @@ final class StagingAttempt {
                 .start(source, manifest, relay, copy, isMd5Later, node.paced(slot, pacer), listener::onProgress);
         retriedError = download::findRetriedError;
         StopSignal.Registration registration = stop.onStop(download::stop);
-        var unused = download.outcome().thenAccept(outcome -> {
+        var _ = download.outcome().thenAccept(outcome -> {
             registration.close();
             if (outcome instanceof DownloadOutcome.Complete complete) {
                 node.counts().fetched(complete.progress());
@@ -363,7 +363,7 @@ final class StagingAttempt {
     private BooleanSupplier start(Executor threads, Job job) {
         AtomicBoolean isQueued = new AtomicBoolean(true);
         BooleanSupplier dequeue = () -> isQueued.getAndSet(false) && !isEnding.get();
-        var unused = stop.onStop(() -> {
+        var _ = stop.onStop(() -> {
             if (dequeue.getAsBoolean()) {
                 endStopped();
             }

@@ -120,7 +120,7 @@ final class LocalizedSegments {
         if (segments.stream().allMatch(segment -> segment.zero() == ASCII_ZERO)) {
             return;
         }
-        segments.sort(Comparator.comparingLong(Segment::sequence).thenComparing(Segment::zero));
+        segments.sort(Comparator.comparingLong(Segment::sequence).thenComparingInt(Segment::zero));
         for (Segment segment : segments) {
             addToHistory(segment);
         }

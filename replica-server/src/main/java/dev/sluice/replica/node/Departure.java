@@ -58,7 +58,7 @@ final class Departure {
     }
 
     private void awaitWrites() {
-        var unused = reports.get()
+        var _ = reports.get()
                 .whenComplete((all, failure) -> loop.execute(() -> {
                     if (all == null) {
                         LOG.warn("Cannot determine whether writes are in progress", failure);

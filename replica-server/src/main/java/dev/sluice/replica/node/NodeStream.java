@@ -280,7 +280,7 @@ public final class NodeStream implements AutoCloseable {
         answeredSentAtMs = NEVER;
         beatsSentAtMs.clear();
         listed.clear();
-        var unused = node.onDisk()
+        var _ = node.onDisk()
                 .whenComplete((replicas, failure) -> loop.execute(() -> {
                     if (closed || streamGeneration != generation) {
                         return;
@@ -329,8 +329,7 @@ public final class NodeStream implements AutoCloseable {
 
     /** Refreshes the list of meta servers, which can change while this server runs. */
     private void learnMetas(HostPort leader) {
-        var unused = rpc.call(
-                        leader, AdminRpcs.CLUSTER_INFO, RequestHeader.toServer(ANSWER_MS), new ClusterInfoRequest())
+        var _ = rpc.call(leader, AdminRpcs.CLUSTER_INFO, RequestHeader.toServer(ANSWER_MS), new ClusterInfoRequest())
                 .whenComplete((answer, failure) -> loop.execute(() -> {
                     if (answer != null) {
                         metas = MetaLeaderDiscovery.learned(answer, metas);
@@ -551,7 +550,7 @@ public final class NodeStream implements AutoCloseable {
 
     /** Extends the lease only once every replica has processed its directives. Collecting the reports acts as the barrier. */
     private void extendLeaseAfterDirectives(int streamGeneration) {
-        var unused = node.reports()
+        var _ = node.reports()
                 .thenAccept(behind -> loop.execute(() -> {
                     if (streamGeneration == generation) {
                         hasInitialDirectives = true;
@@ -580,7 +579,7 @@ public final class NodeStream implements AutoCloseable {
         sinceAll = 0;
         Set<Gpid> newer = new HashSet<>();
         collecting.add(newer);
-        var unused = node.reports()
+        var _ = node.reports()
                 .whenComplete((all, failure) -> loop.execute(() -> {
                     collecting.remove(newer);
                     if (all == null) {

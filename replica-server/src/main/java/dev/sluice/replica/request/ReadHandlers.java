@@ -144,6 +144,7 @@ final class ReadHandlers {
         }
 
         @Override
+        @SuppressWarnings("ReferenceEquality")
         default @Nullable R readFromMemory(
                 Replica replica, ReadableRows rows, AppRules rules, Blob key, ReplyMemoryReserver memory) {
             byte[] stored = rows.getFromMemory(key.bytes());
@@ -745,6 +746,7 @@ final class ReadHandlers {
         }
 
         @Override
+        @SuppressWarnings("ReferenceEquality")
         public @Nullable EntityPartResult readFromMemory(
                 Replica replica, ReadableRows rows, AppRules rules, EntityPart part, ReplyMemoryReserver memory) {
             if (parts <= PARTS_FROM_MEMORY_MAX && EntityReader.isOneRow(part)) {

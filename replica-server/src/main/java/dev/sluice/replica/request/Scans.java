@@ -123,6 +123,7 @@ final class Scans implements AutoCloseable {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality")
     ScanResponse continueScan(
             Gpid gpid, ReadableRows engine, AppRules rules, long contextId, ReplyMemoryReserver memory) {
         Context context = take(contextId);

@@ -14,7 +14,7 @@ public final class Replies {
     /** Runs {@code handler} on the loop with either the reply or the failure. */
     public static <R> void handleOnLoop(
             CompletableFuture<R> reply, EventLoop loop, BiConsumer<@Nullable R, @Nullable Throwable> handler) {
-        var unused = reply.whenComplete((answer, lost) -> loop.execute(() -> handler.accept(answer, lost)));
+        var _ = reply.whenComplete((answer, lost) -> loop.execute(() -> handler.accept(answer, lost)));
     }
 
     /** Wraps a task so that an exception fails {@code responder} with {@code ERR_UNKNOWN} before it is rethrown. */

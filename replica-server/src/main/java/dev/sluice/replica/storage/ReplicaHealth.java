@@ -128,6 +128,7 @@ public final class ReplicaHealth {
     }
 
     /** Handles all damage that is found in the engine in the slot: by reads, background work, scrubs or learning. */
+    @SuppressWarnings("ReferenceEquality")
     public void onDamage(EngineSlot slot, Engine engine, EngineException damage) {
         if (!slot.isVacant() && slot.engine() == engine && engineDamage.isEmpty()) {
             engineDamage = String.valueOf(damage.getMessage());

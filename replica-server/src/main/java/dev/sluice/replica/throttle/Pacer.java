@@ -81,7 +81,7 @@ public final class Pacer implements AutoCloseable {
     public void close() {
         Slice slice = slices.remove(Thread.currentThread());
         if (slice != null) {
-            var unused = pay(processors.threadCpuNanos() - slice.cpuNanosBefore);
+            var _ = pay(processors.threadCpuNanos() - slice.cpuNanosBefore);
         }
     }
 

@@ -195,7 +195,7 @@ final class ExpiredRowCleaner {
                 if (isRemovable && format.hasExpired(value, expiryNow)) {
                     expired.add(key);
                     // The removal reads the row again on the event loop, which must not wait for the disk.
-                    var unused = snapshot.get(key);
+                    var _ = snapshot.get(key);
                 }
             }
         }

@@ -34,7 +34,7 @@ class UnknownOutcomeTest {
             case "reelected" -> node.sendDirective(GPID, 4, OneNode.SELF, List.of(OneNode.OTHER));
             case "failed" -> node.failForNodeProblem(GPID, "out of memory");
             default -> {
-                var unused = node.replicas.closeAll();
+                var _ = node.replicas.closeAll();
             }
         }
         node.time.advance(500);

@@ -71,7 +71,7 @@ final class EntityFilterTest {
     private Path home;
     private Engine engine;
 
-    private enum Step {
+    enum Step {
         WRITE,
         DELETE,
         MERGE,

@@ -851,7 +851,7 @@ final class RocksEngineTest extends EngineContract {
         try (Engine engine = open()) {
             engine.writer().apply(1, List.of(put("a", new BigInteger(800_000, new Random(1)).toString(32))));
             engine.maintenance().flush();
-            try (EngineSnapshot unused = engine.reader().snapshot()) {
+            try (var _ = engine.reader().snapshot()) {
                 engine.writer().publish(2, replacement(7), List.of(stage("1", Map.of("a", "loaded"))));
                 assertThat(engine.reader().size().tableBytes()).isGreaterThan(100_000);
                 assertThat(engine.maintenance().dropGeneration(0)).isTrue();

@@ -2,7 +2,6 @@ package dev.sluice.replica.log;
 
 import static dev.sluice.replica.log.MutationLogContract.SMALL_SEGMENTS;
 import static dev.sluice.replica.log.MutationLogContract.mutation;
-import static dev.sluice.replica.log.MutationLogContract.values;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -210,7 +209,7 @@ final class LogDirectoryTest {
             disk.setFault((operation, path) -> {});
             disk.crash(new Random(steps));
             try (MutationLog log = SegmentedMutationLog.open(disk, copy, SMALL_SEGMENTS, Runnable::run)) {
-                assertThat(values(log.read(11, 1 << 20))).isEqualTo(expected(11, 25, 2));
+                assertThat(MutationLogContract.values(log.read(11, 1 << 20))).isEqualTo(expected(11, 25, 2));
             }
         }
     }
@@ -231,7 +230,7 @@ final class LogDirectoryTest {
         events.list.clear();
         assertThat(segment(ASCII, 1)).doesNotExist();
         try (MutationLog log = open()) {
-            assertThat(values(log.read(10, 1 << 20))).isEqualTo(expected(10, 42, 1));
+            assertThat(MutationLogContract.values(log.read(10, 1 << 20))).isEqualTo(expected(10, 42, 1));
         }
         List<String> unknown = files.list(directory).stream()
                 .filter(name -> !SegmentNames.isSegment(name))
@@ -319,7 +318,7 @@ final class LogDirectoryTest {
     private void assertHolds(long first, long last, long ballot) {
         try (MutationLog log = open()) {
             assertThat(List.of(log.firstDecree(), log.lastDecree())).containsExactly(first, last);
-            assertThat(values(log.read(first, 1 << 20))).isEqualTo(expected(first, last, ballot));
+            assertThat(MutationLogContract.values(log.read(first, 1 << 20))).isEqualTo(expected(first, last, ballot));
         }
     }
 

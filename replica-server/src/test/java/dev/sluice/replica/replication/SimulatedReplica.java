@@ -149,6 +149,7 @@ final class SimulatedReplica implements Effect.Handler {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality")
     public void evaluate(Effect.Evaluate effect) {
         Role asker = role;
         int mine = incarnation;

@@ -57,7 +57,7 @@ final class CachedEntityTest {
         for (int step = 0; step < 300; step++) {
             int entity = random.nextInt(8);
             int field = random.nextInt(6);
-            Map<Integer, Integer> fields = model.computeIfAbsent(entity, unused -> new TreeMap<>());
+            Map<Integer, Integer> fields = model.computeIfAbsent(entity, _ -> new TreeMap<>());
             fields.remove(field);
             switch (random.nextInt(4)) {
                 case 0 -> write(entity, field, null);

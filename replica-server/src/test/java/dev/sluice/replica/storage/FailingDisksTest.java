@@ -162,6 +162,7 @@ class FailingDisksTest {
     /** More than the minimum is free, but less than the flush needs. Reopening would only interrupt reads. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @SuppressWarnings("ReferenceEquality")
     void anEngineIsReopenedOnlyIfItsFlushFitsAndStillFails(boolean recoversByItself) throws IOException {
         node.enginesRecover = recoversByItself;
         node.sendDirective(P, 1, SELF, List.of());

@@ -213,7 +213,7 @@ class ExpiredRowCleanerTest {
             node.firstKnownExpiry = 1;
         }
         // Other replicas have used the speculative budget of the next minute.
-        var unused = node.expiryBudget.chargeSpeculative(node.time.nowMs(), 12_000_000, 0);
+        var _ = node.expiryBudget.chargeSpeculative(node.time.nowMs(), 12_000_000, 0);
         restartWith(new ReplicaSettings.Expiry(INTERVAL_MS, 1_000_000, KEEP_SECONDS));
 
         node.time.advance(2_500);

@@ -98,6 +98,7 @@ final class ZstdContexts {
         }
 
         /** The context is valid until the thread's next call. */
+        @SuppressWarnings("ReferenceEquality")
         C ofThread(byte[] dictionary) {
             Held own = held.get();
             C context = own.context;

@@ -88,6 +88,7 @@ final class SortBuffer implements AutoCloseable {
     }
 
     /** Adds a row whose value is given as header and user data. */
+    @SuppressWarnings("ReferenceEquality")
     boolean add(int partitionIndex, byte[] key, byte[] valueHeader, byte[] userData) {
         int length = LENGTHS_BYTES + key.length + valueHeader.length + userData.length;
         boolean needsBlock = openUsed + length > open.length;

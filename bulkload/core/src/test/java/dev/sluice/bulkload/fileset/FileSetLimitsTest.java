@@ -24,7 +24,7 @@ final class FileSetLimitsTest {
     private static final String EMPTY_MANIFEST = "\"files\":[],\"file_total_size\":0";
     private static final String INFO = "\"app_id\":0,\"app_name\":\"a\",\"partition_count\":";
 
-    private interface Sized {
+    interface Sized {
         void accept(int size) throws Exception;
     }
 

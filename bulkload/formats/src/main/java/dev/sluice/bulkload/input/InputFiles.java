@@ -36,6 +36,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -378,13 +379,13 @@ final class InputFiles implements BlockSource {
     @Override
     public Map<String, String> description() {
         if (!description.isEmpty() || current == null) {
-            return description;
+            return Collections.unmodifiableMap(description);
         }
         Map<String, String> first = new LinkedHashMap<>();
         snapshot().ifPresent(snapshot -> first.put("snapshot", snapshot.label()));
         first.put("file", inputName());
         first.putAll(current.description());
-        return first;
+        return Collections.unmodifiableMap(first);
     }
 
     @Override

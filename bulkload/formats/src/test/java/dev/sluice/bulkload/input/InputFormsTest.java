@@ -79,7 +79,7 @@ class InputFormsTest {
      * @param files contents by file name; several files form a directory
      * @param expected the rows, or fragments of the error message
      */
-    private record Form(
+    record Form(
             String about,
             Map<String, byte[]> files,
             Optional<RowFormat> format,

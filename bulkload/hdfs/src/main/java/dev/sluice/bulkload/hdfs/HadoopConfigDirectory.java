@@ -44,7 +44,7 @@ final class HadoopConfigDirectory {
         configuration.addResource(new org.apache.hadoop.fs.Path(file.toUri()));
         try {
             // Forces Hadoop to parse the file now.
-            var unused = configuration.size();
+            var _ = configuration.size();
         } catch (RuntimeException e) {
             String reason = String.valueOf(e.getMessage()).replaceAll("\\s+", " ");
             throw new IllegalArgumentException(file + ": cannot read the Hadoop configuration: " + reason, e);

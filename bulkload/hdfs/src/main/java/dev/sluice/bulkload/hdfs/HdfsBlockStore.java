@@ -21,6 +21,7 @@ import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.UUID;
@@ -74,7 +75,7 @@ final class HdfsBlockStore implements BlockStore {
         String nameNode = settings.nameNode().toString();
         HdfsClientSource client = new HdfsClientSource(nameNode, () -> createClient(settings, configuration));
         try {
-            var unused = client.get();
+            var _ = client.get();
         } catch (IOException e) {
             if (!isNetworkFault(e)) {
                 throw failure(nameNode, e);
@@ -189,7 +190,7 @@ final class HdfsBlockStore implements BlockStore {
             }
             throw failure;
         }
-        return entries;
+        return Collections.unmodifiableList(entries);
     }
 
     @Override

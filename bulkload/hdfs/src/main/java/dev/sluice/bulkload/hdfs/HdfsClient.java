@@ -87,12 +87,12 @@ final class HdfsClient implements AutoCloseable {
     }
 
     void run(Action action) throws IOException {
-        var unused = call(withResult(action));
+        var _ = call(withResult(action));
     }
 
     /** Releases a resource as the store's user, even if the ticket cannot be renewed. */
     void release(Closeable resource) throws IOException {
-        var unused = asUser(withResult(any -> resource.close()));
+        var _ = asUser(withResult(any -> resource.close()));
     }
 
     private static Call<Action> withResult(Action action) {

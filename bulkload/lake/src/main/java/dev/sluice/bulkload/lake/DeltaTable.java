@@ -178,7 +178,7 @@ final class DeltaTable {
         Matcher voids = VOID_TYPE.matcher(snapshot.getMetadata().getSchemaString());
         if (!voids.find()) {
             // Kernel parses the schema on first use.
-            var unused = snapshot.getSchema();
+            var _ = snapshot.getSchema();
             return snapshot;
         }
         return new SnapshotImpl(

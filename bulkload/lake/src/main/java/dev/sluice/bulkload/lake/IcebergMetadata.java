@@ -71,7 +71,7 @@ final class IcebergMetadata {
         for (String extension : EXTENSIONS) {
             Path file = hintFile.resolveSibling(stem + extension);
             if (!Files.notExists(file)) {
-                var unused = Files.size(file);
+                var _ = Files.size(file);
                 return file;
             }
         }

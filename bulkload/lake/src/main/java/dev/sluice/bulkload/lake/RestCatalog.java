@@ -130,7 +130,7 @@ final class RestCatalog implements CatalogAccess.Source {
     /** Loads the table again, because not every catalog has the endpoint for credentials alone. */
     @Override
     public Map<String, Map<String, String>> fetch() throws BlockStoreException {
-        var unused = load();
+        var _ = load();
         return storage;
     }
 

@@ -86,26 +86,25 @@ final class TableFormats {
     static Value physical(TableType type, Object constant) {
         Value value = new Value();
         byte[] bytes = {};
-        if (constant instanceof BigDecimal decimal) {
-            bytes = decimal.unscaledValue().toByteArray();
-        } else if (constant instanceof Number number) {
-            value.number = type.equals(Simple.FLOAT)
-                    ? Float.floatToRawIntBits(number.floatValue())
-                    : type.equals(Simple.DOUBLE)
-                            ? Double.doubleToRawLongBits(number.doubleValue())
-                            : number.longValue();
-        } else if (constant instanceof Boolean flag) {
-            value.number = flag ? 1 : 0;
-        } else if (constant instanceof UUID uuid) {
-            bytes = ByteBuffer.allocate(UUID_BYTES)
-                    .putLong(uuid.getMostSignificantBits())
-                    .putLong(uuid.getLeastSignificantBits())
-                    .array();
-        } else if (constant instanceof ByteBuffer buffer) {
-            bytes = new byte[buffer.remaining()];
-            buffer.duplicate().get(bytes);
-        } else {
-            bytes = ((String) constant).getBytes(UTF_8);
+        switch (constant) {
+            case BigDecimal decimal -> bytes = decimal.unscaledValue().toByteArray();
+            case Number number ->
+                value.number = type.equals(Simple.FLOAT)
+                        ? Float.floatToRawIntBits(number.floatValue())
+                        : type.equals(Simple.DOUBLE)
+                                ? Double.doubleToRawLongBits(number.doubleValue())
+                                : number.longValue();
+            case Boolean flag -> value.number = flag ? 1 : 0;
+            case UUID uuid ->
+                bytes = ByteBuffer.allocate(UUID_BYTES)
+                        .putLong(uuid.getMostSignificantBits())
+                        .putLong(uuid.getLeastSignificantBits())
+                        .array();
+            case ByteBuffer buffer -> {
+                bytes = new byte[buffer.remaining()];
+                buffer.duplicate().get(bytes);
+            }
+            default -> bytes = ((String) constant).getBytes(UTF_8);
         }
         value.set(bytes, 0, bytes.length);
         return value;

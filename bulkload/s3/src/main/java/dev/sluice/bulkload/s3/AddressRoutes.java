@@ -77,7 +77,7 @@ final class AddressRoutes implements HttpRoutePlanner {
 
     private HttpHost withAddress(HttpHost host) {
         HostAddresses addresses = hosts.computeIfAbsent(
-                host, unused -> new HostAddresses(lookups, host.getHostName(), host.getPort(), timeoutMs));
+                host, _ -> new HostAddresses(lookups, host.getHostName(), host.getPort(), timeoutMs));
         try {
             HostAddresses.Address address = addresses.choose();
             Objects.requireNonNull(LISTENER.get()).accept(address);

@@ -116,7 +116,7 @@ final class S3ClientSource implements AutoCloseable {
 
     /** Gets the credentials first, which fails during an outage of the service. The default region would otherwise stay for good. */
     private static Optional<Region> regionOfInstance(S3Credentials from) {
-        var unused = from.resolveCredentials();
+        var _ = from.resolveCredentials();
         return found(new InstanceProfileRegionProvider());
     }
 

@@ -317,6 +317,7 @@ final class S3Failures {
     }
 
     /** Returns the root cause's message. The SDK's wrapper messages are the same for every call. */
+    @SuppressWarnings("ReferenceEquality")
     private static String rootCauseMessage(Throwable e) {
         Throwable last = e;
         while (last.getCause() != null && last.getCause() != last) {

@@ -259,7 +259,7 @@ final class StallGuard implements SdkHttpClient {
             /** Closing reads the rest of the body. */
             @Override
             public void close() throws IOException {
-                var unused = watch(() -> {
+                var _ = watch(() -> {
                     in.close();
                     return in;
                 });

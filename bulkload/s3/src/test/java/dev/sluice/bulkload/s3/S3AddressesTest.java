@@ -53,7 +53,7 @@ final class S3AddressesTest {
     @TempDir
     private Path directory;
 
-    private enum Fault {
+    enum Fault {
         NONE,
         HANGS,
         CLOSES,

@@ -117,7 +117,7 @@ final class HadoopStore implements BlockStore {
             throw failure(directory, e);
         }
         Collections.sort(names);
-        return names;
+        return Collections.unmodifiableList(names);
     }
 
     @Override

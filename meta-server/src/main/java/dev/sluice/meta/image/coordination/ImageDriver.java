@@ -122,7 +122,7 @@ public final class ImageDriver implements StateListener {
     private <T extends @Nullable Object> void await(CompletableFuture<T> answer, Consumer<T> heard) {
         waiting = true;
         long of = term;
-        var unused = answer.whenComplete((value, failure) -> loop.execute(() -> {
+        var _ = answer.whenComplete((value, failure) -> loop.execute(() -> {
             if (of != term) {
                 return;
             }
@@ -205,7 +205,7 @@ public final class ImageDriver implements StateListener {
             loop.execute(() -> heard.complete(own.reportStatus(task)));
             return heard;
         }
-        var unused = rpc.call(
+        var _ = rpc.call(
                         member,
                         InternalRpcs.META_CHECKPOINT,
                         RequestHeader.toServer(ANSWER_MS),
@@ -237,7 +237,7 @@ public final class ImageDriver implements StateListener {
                 refusal.complete(
                         member + " is not in the meta group, whose members are " + self + " and " + others.get());
             } else {
-                var unused = assignTask(member)
+                var _ = assignTask(member)
                         .whenComplete(
                                 (given, failure) -> refusal.complete(failure == null ? "" : failure.getMessage()));
             }
@@ -249,7 +249,7 @@ public final class ImageDriver implements StateListener {
     CompletableFuture<Map<HostPort, MemberImageStatus>> memberStatuses() {
         CompletableFuture<Map<HostPort, MemberImageStatus>> all = new CompletableFuture<>();
         loop.execute(() -> {
-            var unused = queryAllMembers().thenAccept(all::complete);
+            var _ = queryAllMembers().thenAccept(all::complete);
         });
         return all;
     }

@@ -126,7 +126,7 @@ public final class ImageFetcher {
 
         private void requestChunk(HostPort source, Incoming into) {
             MetaImageRequest part = new MetaImageRequest(wanted.index(), into.bytes(), PART_BYTES);
-            var unused = rpc.call(source, InternalRpcs.META_IMAGE, RequestHeader.toServer(ANSWER_MS), part)
+            var _ = rpc.call(source, InternalRpcs.META_IMAGE, RequestHeader.toServer(ANSWER_MS), part)
                     .whenComplete((reply, failure) -> disk.execute(() -> {
                         try {
                             if (failure != null) {

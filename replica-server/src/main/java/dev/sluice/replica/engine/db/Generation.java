@@ -179,7 +179,7 @@ public final class Generation {
                 directory + ": generation " + id, database.get().filterMemory(), savedFilter);
         family = new NativeRefCount<>(
                 new Family(this, database.get(), handle),
-                unused -> {
+                _ -> {
                     // The database uses and closes the handles of all families that are not dropped.
                     if (dropped) {
                         handle.close();
@@ -189,12 +189,12 @@ public final class Generation {
                 directory + ": generation " + id + " is dropped, or the engine is closed");
     }
 
-    /** Id of the load that created this generation; 0 for the initial one. */
     /** As of the last time that this generation became current. */
     public RowsVersion version() {
         return version;
     }
 
+    /** Id of the load that created this generation; 0 for the initial one. */
     public long id() {
         return id;
     }

@@ -60,7 +60,7 @@ final class RocksEngine implements Engine {
         HistoryStore history = new HistoryStore(database, applied.decree());
         Ingestion ingestion = new Ingestion(directory, database, generations, history, steps);
         LevelCompaction levels = new LevelCompaction(directory, database, publishing);
-        pins = new NativeRefCount<>(levels, unused -> generations.close(), directory + ": the engine is closed");
+        pins = new NativeRefCount<>(levels, _ -> generations.close(), directory + ": the engine is closed");
 
         reader = new RocksReader(
                 new Guarded<>(directory, pins, new RocksReader.Parts(database, history)), directory, generations);

@@ -51,7 +51,7 @@ public record Loads(long lastTick, SortedMap<Integer, AppLoad> byApp, SortedMap<
             }
             approved.add(each);
         }
-        return approved;
+        return Collections.unmodifiableList(approved);
     }
 
     /** True if the load cannot be published before an operator approves it. It may still be downloading. */

@@ -36,7 +36,7 @@ public record RelayChain(List<HostPort> members) {
                 .filter(each -> !next.contains(each.getKey()) && takesPart(loadId, each.getValue()))
                 // Among members that join together, the most advanced comes first, so the others need not wait for its
                 // data.
-                .sorted(Comparator.comparing((Map.Entry<HostPort, MemberReport> each) ->
+                .sorted(Comparator.comparingLong((Map.Entry<HostPort, MemberReport> each) ->
                                 -each.getValue().bytesDone())
                         .thenComparing(Map.Entry::getKey))
                 .forEach(each -> next.add(each.getKey()));
