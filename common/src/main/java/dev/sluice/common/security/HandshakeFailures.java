@@ -28,6 +28,9 @@ public final class HandshakeFailures {
     private static final int CAUSE_CHARS_MAX = 500;
     private static final Pattern CERTIFICATE_ALERT =
             Pattern.compile("Received fatal alert: (\\w*certificate|unknown_ca)");
+    /** The JDK starts its messages with the alert's name, which BoringSSL does not. */
+    private static final Pattern ALERT_PREFIX = Pattern.compile("^\\([a-z_]+\\) ");
+
     static final String TOO_MANY_KEY_UPDATES = "TOO_MANY_KEY_UPDATES";
 
     private final LongAdder count = new LongAdder();
@@ -67,7 +70,7 @@ public final class HandshakeFailures {
 
     /** Describes why a handshake failed, in one line: parts of the message come from the peer. */
     public static String describe(Throwable failure) {
-        String text = String.valueOf(failure.getMessage());
+        String text = ALERT_PREFIX.matcher(String.valueOf(failure.getMessage())).replaceFirst("");
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof ClosedChannelException) {
                 return "the peer closed the connection; it may have rejected the certificate, or have TLS off";

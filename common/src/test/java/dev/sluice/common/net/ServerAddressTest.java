@@ -64,7 +64,7 @@ class ServerAddressTest {
     }
 
     @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             0.0.0.0 | one:1    | listen_host = 0.0.0.0
             typo    | one:1    | 'typo' does not resolve
             many    | one:1    | several addresses, [127.0.0.2, 127.0.0.3]
