@@ -61,7 +61,7 @@ final class S3Failures {
 
     /** TLS errors caused by damage in transit or by an overloaded server, rather than by the configuration. */
     private static final Pattern TRANSIENT_TLS =
-            Pattern.compile("bad_record_mac|internal_error|close_notify|Tag mismatch");
+            Pattern.compile("bad_record_mac|alert: internal_error|close_notify|Tag mismatch");
 
     private final S3Settings settings;
     private final HostLookups lookups;

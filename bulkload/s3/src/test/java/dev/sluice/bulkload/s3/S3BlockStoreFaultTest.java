@@ -447,6 +447,7 @@ class S3BlockStoreFaultTest {
         "Received fatal alert: bad_record_mac, TRANSIENT",
         "Received fatal alert: internal_error, TRANSIENT",
         "Tag mismatch!, TRANSIENT",
+        "(internal_error) Unexpected error: the trustAnchors parameter must be non-empty, PERMANENT",
         "Received fatal alert: protocol_version, PERMANENT"
     })
     void aTlsErrorIsPermanentOnlyIfTheConfigurationCausesIt(String message, Kind kind) {
