@@ -30,8 +30,13 @@ final class Prompt {
 
     /** Runs on the terminal of this process. */
     static int run(SluiceClient client, String app, boolean json, Path history) throws IOException {
-        try (Terminal terminal =
-                TerminalBuilder.builder().system(true).dumb(true).build()) {
+        // To detect grapheme clusters, JLine would query the terminal. That drops what was typed, and a late reply
+        // becomes input.
+        try (Terminal terminal = TerminalBuilder.builder()
+                .system(true)
+                .dumb(true)
+                .graphemeCluster(false)
+                .build()) {
             ExtractedLibraries.deleteLoaded();
             return run(terminal, client, app, json, history);
         }

@@ -141,6 +141,18 @@ final class StatusTest {
     }
 
     @Test
+    void theShellKeepsWhatIsTypedWhileItStartsAndAsksTheTerminalNothing(@TempDir Path home) throws Exception {
+        List<String> shell = List.of(
+                "shell",
+                "--meta=" + cluster.client().admin().metaServers().getFirst(),
+                "--history=" + home.resolve("history"));
+
+        assertThat(inTerminal("timeout --foreground 60 ", shell, "cluster_info\nexit\n"))
+                .contains("primary_meta_server")
+                .doesNotContain("\u001b[c");
+    }
+
+    @Test
     void anAppWithOnlyMergesShowsItsLargestLoad() throws Exception {
         for (int records : List.of(3, 50, 5)) {
             loadInPipe(table(records + ".csv", records), "--app=merged");
@@ -295,8 +307,12 @@ final class StatusTest {
         return inTerminal("", load(input, options));
     }
 
-    /** Runs a process on a pseudo terminal. */
     private static String inTerminal(String setup, List<String> arguments) throws Exception {
+        return inTerminal(setup, arguments, "");
+    }
+
+    /** Runs a process on a pseudo terminal, and types at once. */
+    private static String inTerminal(String setup, List<String> arguments, String typed) throws Exception {
         Path script = Path.of("/usr/bin/script");
         assumeTrue(Files.isExecutable(script), "script of util-linux is missing");
         String command = Stream.concat(
@@ -313,6 +329,8 @@ final class StatusTest {
         Process process = new ProcessBuilder(script.toString(), "-qec", command, "/dev/null")
                 .redirectErrorStream(true)
                 .start();
+        process.getOutputStream().write(typed.getBytes(UTF_8));
+        process.getOutputStream().flush();
         String output = new String(process.getInputStream().readAllBytes(), UTF_8);
         assertThat(process.waitFor()).as(output).isZero();
         return words(output);
