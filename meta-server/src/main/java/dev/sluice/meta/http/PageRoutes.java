@@ -126,7 +126,7 @@ public final class PageRoutes {
 
     private CompletionStage<RouteResponse> show(HttpQuery query) {
         // The reply arrives on the leader's event loop.
-        return read().thenApplyAsync(now -> show(query, now));
+        return read().thenApplyAsync(now -> show(query, now), Thread::startVirtualThread);
     }
 
     private RouteResponse show(HttpQuery query, QueryStatusResponse reply) {

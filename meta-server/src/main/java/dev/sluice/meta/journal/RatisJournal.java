@@ -205,7 +205,9 @@ public final class RatisJournal implements Journal {
     public synchronized boolean hasLostFiles() {
         // A hung disk must not block the caller, and has a metric of its own.
         if (fileCheck.isDone()) {
-            fileCheck = CompletableFuture.supplyAsync(this::lacksFiles);
+            fileCheck = CompletableFuture.supplyAsync(
+                    this::lacksFiles,
+                    task -> Daemons.create("sluice-journal-files", task).start());
         }
         return fileCheck
                 .copy()

@@ -29,11 +29,13 @@ public record PreviousGeneration(@Nullable Long generation, String description, 
 
     public static PreviousGeneration of(AdminClient admin, AppSummary app, ZoneId zone) {
         try {
-            return CompletableFuture.supplyAsync(() -> of(
-                            AppGenerations.query(admin, app.name()),
-                            GenerationsCommand.queryLoads(admin, app.name(), missing -> {}),
-                            app,
-                            zone))
+            return CompletableFuture.supplyAsync(
+                            () -> of(
+                                    AppGenerations.query(admin, app.name()),
+                                    GenerationsCommand.queryLoads(admin, app.name(), missing -> {}),
+                                    app,
+                                    zone),
+                            Thread::startVirtualThread)
                     .orTimeout(ANSWER_MS, TimeUnit.MILLISECONDS)
                     .join();
         } catch (CompletionException e) {
