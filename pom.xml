@@ -83,7 +83,9 @@
     <test.support>${maven.multiModuleProjectDirectory}/test-support</test.support>
     <test.processes>2</test.processes>
     <!-- In tests, the optimizing compiler costs more CPU time than it saves. Turning it off shrinks the default code cache to 48 MB. -->
-    <test.jvm.args>-Xshare:auto -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:MetaspaceSize=256m -XX:+UseSerialGC -Xmx1g ${test.jvm.pages}</test.jvm.args>
+    <test.jvm.args>-Xshare:auto -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:MetaspaceSize=256m -XX:+UseSerialGC -Xmx1g ${test.jvm.pages} ${test.jvm.access}</test.jvm.args>
+    <!-- As in bin/sluice. Without these options, Netty uses other buffers than in production. -->
+    <test.jvm.access>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.access>
     <!-- .ci/run enables huge pages where the kernel offers them. -->
     <test.jvm.pages/>
   </properties>

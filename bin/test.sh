@@ -335,7 +335,7 @@ require_named_tests() {
 }
 
 # Takes a class, and a method in which * stands for any text.
-has_run() { grep -qE "^RAN .*\.$1([\$][^.]*)?\.${2//\*/.*}([^[:alnum:]_]|\$)" <<<"$results"; }
+has_run() { grep -qE "^RAN (.*\.)?$1([\$][^.]*)?\.${2//\*/.*}([^[:alnum:]_]|\$)" <<<"$results"; }
 
 build_named_tests() {
   select_modules "${directories[@]}"

@@ -139,7 +139,7 @@
       <id>soak</id>
       <activation><property><name>sluice.effort</name><value>soak</value></property></activation>
       <properties>
-        <test.jvm.args>-XX:+UseSerialGC -Xmx1g -XX:-OmitStackTraceInFastThrow -XX:MaxInlineLevel=6 -XX:FreqInlineSize=70 -XX:InlineSmallCode=700</test.jvm.args>
+        <test.jvm.args>-XX:+UseSerialGC -Xmx1g -XX:-OmitStackTraceInFastThrow -XX:MaxInlineLevel=6 -XX:FreqInlineSize=70 -XX:InlineSmallCode=700 ${test.jvm.access}</test.jvm.args>
       </properties>
     </profile>
     <profile><id>only-integration-tests</id><properties><skipTests>false</skipTests></properties></profile>

@@ -308,6 +308,14 @@ class TestCommandTest {
         assertThat(run(PASSED, 0, "--all", "ATest").lastLine()).endsWith("run: bin/sluice test ATest");
     }
 
+    /** ArchUnit's reports look like this. */
+    @Test
+    void aNamedTestMayBeReportedWithoutItsPackage() throws Exception {
+        addTestClass("common", "ATest");
+
+        assertThat(run(PASSED.replace("a.ATest", "ATest"), 0, "ATest").code).isZero();
+    }
+
     @Test
     void aNamedTestIsRepeatedOnceWithTheProgramThatItLacked() throws Exception {
         addTestClass("common", "ATest");

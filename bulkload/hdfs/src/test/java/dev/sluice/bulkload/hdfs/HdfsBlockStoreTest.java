@@ -279,8 +279,8 @@ class HdfsBlockStoreTest extends BlockStoreContract {
     }
 
     @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
-        ''                          | expected <name node>
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+        ``                          | expected <name node>
         a:1 / c                     | expected <name node>
         a:1 relative                | root 'relative', expected an absolute path
         a:1 / nothing=x             | 'nothing=x', expected <name node>
