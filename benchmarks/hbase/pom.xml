@@ -13,8 +13,8 @@
 
   <properties>
     <hbase.version>2.6.4-hadoop3</hbase.version>
-    <!-- The release lines that this HBase was built with. -->
-    <hadoop.version>3.4.2</hadoop.version>
+    <!-- The release lines that this HBase was built with. Hadoop runs on Java 25 from 3.4.3 on. -->
+    <hadoop.version>3.4.3</hadoop.version>
     <netty.version>4.1.118.Final</netty.version>
     <slf4j.version>1.7.36</slf4j.version>
     <!-- The dependencies of HBase and Hadoop do not converge. -->

@@ -11,6 +11,7 @@ fi
 
 # Hadoop and HBase use these internals of the JDK.
 options=(--add-opens=java.base/{java.{io,lang,lang.reflect,math,net,nio,util,util.concurrent},jdk.internal.{misc,ref},sun.nio.ch}"=ALL-UNNAMED")
+options+=(--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow)
 [ "${1:-}" = tsv ] || options+=(-Xms6g -Xmx6g -XX:+UseG1GC -XX:+AlwaysPreTouch)
 work=$PWD/hbase-peer
 rm -rf "$work"

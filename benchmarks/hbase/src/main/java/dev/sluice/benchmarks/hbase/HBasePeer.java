@@ -52,10 +52,6 @@ public final class HBasePeer implements Callable<Integer> {
 
     @Command(name = "tsv", description = "Writes the input.")
     void writeInput(Path file, long bytes) throws IOException, StoppedException {
-        if (Runtime.version().feature() >= 23) {
-            throw new IOException(
-                    "HBase 2.6 does not run on Java " + Runtime.version().feature() + ": set JAVA_HOME to a JDK 17");
-        }
         TsvInput.write(file, bytes, new StopSignal());
     }
 
