@@ -86,7 +86,7 @@ final class ClassArchive {
         Set<String> classes = new LinkedHashSet<>();
         try (Stream<Path> files = Files.list(lists)) {
             for (Path list : files.sorted().toList()) {
-                // A server halts without flushing its list, so the last line may be cut. Newer JDKs number the classes
+                // A server halts without flushing its list, so the last line may be cut. Java numbers the classes
                 // of each list.
                 List<String> lines = Files.readAllLines(list);
                 lines.subList(0, lines.size() - 1).stream()
@@ -102,6 +102,8 @@ final class ClassArchive {
         Process process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Xshare:dump",
+                        // A JVM reports on standard output if this option differs from that of its archive.
+                        "--enable-native-access=ALL-UNNAMED",
                         "-Xmx512m",
                         "-XX:+UseSerialGC",
                         "-XX:SharedClassListFile=" + CLASSES,

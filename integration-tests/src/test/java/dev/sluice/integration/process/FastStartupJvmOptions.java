@@ -12,6 +12,7 @@ public final class FastStartupJvmOptions {
     /** Avoids compilation with C2, bytecode verification and page faults, which would otherwise dominate the run time. */
     public static final List<String> JVM_OPTIONS = Stream.concat(
                     Stream.of(
+                            "--enable-native-access=ALL-UNNAMED",
                             "-XX:TieredStopAtLevel=1",
                             "-XX:+UnlockDiagnosticVMOptions",
                             "-XX:-BytecodeVerificationRemote",
