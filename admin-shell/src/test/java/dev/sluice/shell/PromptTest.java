@@ -95,7 +95,8 @@ class PromptTest {
         try (PipedOutputStream keys = new PipedOutputStream();
                 Terminal terminal = new DumbTerminal(new PipedInputStream(keys), screen)) {
             CompletableFuture<Integer> prompt = CompletableFuture.supplyAsync(
-                    () -> Prompt.run(terminal, client, "", false, directory.resolve("history")));
+                    () -> Prompt.run(terminal, client, "", false, directory.resolve("history")),
+                    task -> new Thread(task).start());
             keys.write("query_bulk_load_status -a orders --watch; drop orders\n".getBytes(UTF_8));
             keys.flush();
             await().until(() -> screen.toString(UTF_8).contains("10%"));

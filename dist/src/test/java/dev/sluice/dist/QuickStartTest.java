@@ -49,15 +49,17 @@ final class QuickStartTest {
             sluice("shell", meta, "-c", "set_cluster_option bulk_load_bytes_per_second_max 1000");
             limitDownloads(client, layout, 0);
 
-            CompletableFuture<String> load = CompletableFuture.supplyAsync(() -> sluice(
-                    "load",
-                    table.toString(),
-                    meta,
-                    "--app=users",
-                    "--partitions=" + PARTITIONS,
-                    "--hash-key=id",
-                    "--fields=*",
-                    "--mode=replace"));
+            CompletableFuture<String> load = CompletableFuture.supplyAsync(
+                    () -> sluice(
+                            "load",
+                            table.toString(),
+                            meta,
+                            "--app=users",
+                            "--partitions=" + PARTITIONS,
+                            "--hash-key=id",
+                            "--fields=*",
+                            "--mode=replace"),
+                    task -> new Thread(task).start());
             limitDownloads(client, layout, 1);
             limitDownloads(client, layout, 2);
             sluice("shell", meta, "-c", "set_cluster_option bulk_load_bytes_per_second_max 1G");

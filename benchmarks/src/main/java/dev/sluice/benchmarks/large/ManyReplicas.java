@@ -121,17 +121,19 @@ final class ManyReplicas {
     private void keepBusy(LargeCluster cluster, Path root) throws IOException, StoppedException {
         Table table = cluster.table(Entities.APP);
         AtomicBoolean isOver = new AtomicBoolean();
-        CompletableFuture<Void> client = CompletableFuture.runAsync(() -> {
-            while (!isOver.get()) {
-                LockSupport.parkNanos(BUSY_PAUSE_NANOS);
-                Selection.ALL.read(table, data, batch());
-                IntStream.of(batch())
-                        .mapToObj(entity -> table.put(
-                                data.missingKey(new byte[0], entity), "note".getBytes(US_ASCII), new byte[200]))
-                        .toList()
-                        .forEach(ClientException::await);
-            }
-        });
+        CompletableFuture<Void> client = CompletableFuture.runAsync(
+                () -> {
+                    while (!isOver.get()) {
+                        LockSupport.parkNanos(BUSY_PAUSE_NANOS);
+                        Selection.ALL.read(table, data, batch());
+                        IntStream.of(batch())
+                                .mapToObj(entity -> table.put(
+                                        data.missingKey(new byte[0], entity), "note".getBytes(US_ASCII), new byte[200]))
+                                .toList()
+                                .forEach(ClientException::await);
+                    }
+                },
+                task -> new Thread(task).start());
         try {
             for (int i = 0; i < BUSY_LOADS; i++) {
                 Path copy = bench.directory().resolve("sets-" + i);

@@ -53,7 +53,8 @@ final class ReplaceLatency {
         ReplaceLatency latency = new ReplaceLatency();
         AtomicBoolean isOver = new AtomicBoolean();
         CompletableFuture<OpenLoop.Result> reads = CompletableFuture.supplyAsync(
-                () -> new OpenLoop().run(read, READS_PER_SECOND, due -> !isOver.get(), latency::record));
+                () -> new OpenLoop().run(read, READS_PER_SECOND, due -> !isOver.get(), latency::record),
+                task -> new Thread(task).start());
         try {
             bench.stop().sleep(TimeUnit.SECONDS.toMillis(WARM_UP_SECONDS + QUIET_SECONDS));
             cluster.load(set, Entities.APP);

@@ -35,8 +35,8 @@ final class SaturatedLoad {
             Backfill backfill = Backfill.ofNewField(cluster.startGateway(), data);
             Instant exportedAt = Instant.now();
             AtomicBoolean isOver = new AtomicBoolean();
-            CompletableFuture<Long> writes =
-                    CompletableFuture.supplyAsync(() -> backfill.writeWhile(count -> !isOver.get()));
+            CompletableFuture<Long> writes = CompletableFuture.supplyAsync(
+                    () -> backfill.writeWhile(count -> !isOver.get()), task -> new Thread(task).start());
             double seconds;
             double waitBeforeMs;
             try {
@@ -96,8 +96,8 @@ final class SaturatedLoad {
         backfill.takeLongestWaitMs();
         CompletableFuture<Boolean> end =
                 new CompletableFuture<Boolean>().completeOnTimeout(true, WRITING_MS_MAX, TimeUnit.MILLISECONDS);
-        CompletableFuture<Long> writes =
-                CompletableFuture.supplyAsync(() -> backfill.writeWhile(count -> !end.isDone()));
+        CompletableFuture<Long> writes = CompletableFuture.supplyAsync(
+                () -> backfill.writeWhile(count -> !end.isDone()), task -> new Thread(task).start());
         double seconds;
         try {
             seconds = cluster.shell("rollback_bulk_load --app " + Entities.APP + " --keep-writes --watch")

@@ -207,7 +207,8 @@ final class EndToEndLoadRun {
         // The scans take longer than the load, so the servers run them concurrently.
         List<CompletableFuture<ReplicaDigests>> scans = cluster.replicaServers().stream()
                 .map(server -> CompletableFuture.supplyAsync(
-                        () -> ReplicaDigests.of(cluster.admin(), List.of(server), appId, partitions)))
+                        () -> ReplicaDigests.of(cluster.admin(), List.of(server), appId, partitions),
+                        task -> new Thread(task).start()))
                 .toList();
         ReplicaDigests digests = new ReplicaDigests(scans.stream()
                 .flatMap(scan -> scan.join().byPartition().entrySet().stream())

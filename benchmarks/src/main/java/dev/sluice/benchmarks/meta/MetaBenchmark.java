@@ -156,7 +156,7 @@ public final class MetaBenchmark implements Callable<Integer> {
     /** Returns the peak growth of the live heap, in MiB, while the work runs. */
     private static double grownMib(Runnable work) {
         long before = liveBytes();
-        CompletableFuture<Void> done = CompletableFuture.runAsync(work);
+        CompletableFuture<Void> done = CompletableFuture.runAsync(work, task -> new Thread(task).start());
         long most = before;
         while (!done.isDone()) {
             long startedNanos = System.nanoTime();

@@ -115,11 +115,12 @@ public final class ReadmeBenchmark implements Callable<Integer> {
                 .redirectErrorStream(true)
                 .start();
         try (BufferedReader lines = process.inputReader(StandardCharsets.UTF_8)) {
-            CompletableFuture<Void> copied =
-                    CompletableFuture.runAsync(() -> lines.lines().forEach(line -> {
+            CompletableFuture<Void> copied = CompletableFuture.runAsync(
+                    () -> lines.lines().forEach(line -> {
                         output.append(line).append('\n');
                         Output.line(spec.commandLine().getOut(), "%s", line);
-                    }));
+                    }),
+                    task -> new Thread(task).start());
             try {
                 await(process);
             } finally {

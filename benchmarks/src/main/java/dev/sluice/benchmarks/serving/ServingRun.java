@@ -183,11 +183,13 @@ final class ServingRun implements AutoCloseable {
 
     private static void runBesideBatches(Reader neighbor, Runnable work) {
         AtomicBoolean isDone = new AtomicBoolean();
-        CompletableFuture<Void> batches = CompletableFuture.runAsync(() -> {
-            while (!isDone.get()) {
-                neighbor.readRandom(Scenario.THOUSAND.entities());
-            }
-        });
+        CompletableFuture<Void> batches = CompletableFuture.runAsync(
+                () -> {
+                    while (!isDone.get()) {
+                        neighbor.readRandom(Scenario.THOUSAND.entities());
+                    }
+                },
+                task -> new Thread(task).start());
         try {
             work.run();
         } finally {

@@ -84,7 +84,8 @@ class HttpServiceTest {
                 .postAsync(
                         "/echo",
                         "says it again",
-                        query -> CompletableFuture.supplyAsync(() -> RouteResponse.json(List.of(query.body()))));
+                        query -> CompletableFuture.supplyAsync(
+                                () -> RouteResponse.json(List.of(query.body())), task -> new Thread(task).start()));
         NettyRpcServer started = NettyRpcServer.start(
                 io,
                 "127.0.0.1",

@@ -85,7 +85,8 @@ class FatalErrorsTest {
                 switch (args[0]) {
                     case "buffers" -> loop.execute(() -> ByteBuffer.allocateDirect(MUCH));
                     case "future" -> {
-                        var _ = CompletableFuture.runAsync(() -> System.out.println(new byte[MUCH].length));
+                        var _ = CompletableFuture.runAsync(
+                                () -> System.out.println(new byte[MUCH].length), task -> new Thread(task).start());
                     }
                     case "thread" ->
                         new Thread(

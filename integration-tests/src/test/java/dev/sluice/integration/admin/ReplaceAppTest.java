@@ -62,7 +62,8 @@ final class ReplaceAppTest {
             Path backups = directory.resolve("backups");
             shell(0, "checkpoint_app users --to " + backups + " --watch");
             fill(users, "damaged");
-            CompletableFuture<Void> reader = CompletableFuture.runAsync(() -> readUntilStopped(users));
+            CompletableFuture<Void> reader =
+                    CompletableFuture.runAsync(() -> readUntilStopped(users), task -> new Thread(task).start());
             try {
                 shell(0, "restore_app restored --from " + backups + " --watch");
                 assertThat(shell(1, "rename restored users --replace")).contains("has rows as of");

@@ -148,11 +148,13 @@ final class BatchReadTest {
         List<String> sortKeys = IntStream.range(0, 3200).mapToObj(i -> "f" + i).toList();
         put("key", sortKeys, "0");
         AtomicBoolean stop = new AtomicBoolean();
-        CompletableFuture<Void> writer = CompletableFuture.runAsync(() -> {
-            for (int round = 1; !stop.get(); round++) {
-                put("key", sortKeys, "" + round);
-            }
-        });
+        CompletableFuture<Void> writer = CompletableFuture.runAsync(
+                () -> {
+                    for (int round = 1; !stop.get(); round++) {
+                        put("key", sortKeys, "" + round);
+                    }
+                },
+                task -> new Thread(task).start());
         try {
             for (int round = 0; round < 20; round++) {
                 for (Entity entity : await(table.getEntities(

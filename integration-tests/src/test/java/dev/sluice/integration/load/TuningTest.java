@@ -327,7 +327,8 @@ final class TuningTest {
     }
 
     private JsonNode statWhileReading(String flags) throws Exception {
-        CompletableFuture<String> stat = CompletableFuture.supplyAsync(() -> shell(0, "app_stat -j -i 3000 " + flags));
+        CompletableFuture<String> stat = CompletableFuture.supplyAsync(
+                () -> shell(0, "app_stat -j -i 3000 " + flags), task -> new Thread(task).start());
         while (!stat.isDone()) {
             assertThat(cluster.get("busy", "hot")).isEqualTo("value");
         }

@@ -73,15 +73,17 @@ final class WatchTest {
         CompletableFuture<Integer> exitCode;
         cluster.hold(LoadCluster.BEFORE_PUBLISH);
         try {
-            exitCode = CompletableFuture.supplyAsync(() -> new CommandLine(new ShellCommand())
-                    .setOut(new PrintWriter(out))
-                    .setErr(new PrintWriter(out))
-                    .execute(
-                            "-m",
-                            cluster.metaServer().toString(),
-                            "-c",
-                            "start_bulk_load -a watched -c c -p " + OneboxLayout.PROVIDER + " -r "
-                                    + directory.resolve("sets") + " --watch"));
+            exitCode = CompletableFuture.supplyAsync(
+                    () -> new CommandLine(new ShellCommand())
+                            .setOut(new PrintWriter(out))
+                            .setErr(new PrintWriter(out))
+                            .execute(
+                                    "-m",
+                                    cluster.metaServer().toString(),
+                                    "-c",
+                                    "start_bulk_load -a watched -c c -p " + OneboxLayout.PROVIDER + " -r "
+                                            + directory.resolve("sets") + " --watch"),
+                    task -> new Thread(task).start());
             var _ = poll(out::toString, text -> text.contains("watched BLS_DOWNLOAD"));
 
             admin.renameApp("watched", "moved");

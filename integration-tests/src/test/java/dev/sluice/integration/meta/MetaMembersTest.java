@@ -76,12 +76,14 @@ final class MetaMembersTest {
 
     @Test
     void aMemberIsReplacedAndAnotherComesBackWithoutItsDisk() throws Exception {
-        CompletableFuture<Void> changing = CompletableFuture.runAsync(() -> {
-            while (!ending) {
-                admin.setAppEnvs(APP, Map.of(ENV, String.valueOf(changes.get() + 1)));
-                changes.incrementAndGet();
-            }
-        });
+        CompletableFuture<Void> changing = CompletableFuture.runAsync(
+                () -> {
+                    while (!ending) {
+                        admin.setAppEnvs(APP, Map.of(ENV, String.valueOf(changes.get() + 1)));
+                        changes.incrementAndGet();
+                    }
+                },
+                task -> new Thread(task).start());
         HostPort old = leader();
         HostPort next = layout.metaServers().get(3);
 

@@ -162,10 +162,11 @@ final class HaltedLeaderTest {
 
     /** Sends a request asynchronously. It may get no response, because it can make the leader halt. */
     private static CompletableFuture<Void> ask(Runnable question) {
-        return CompletableFuture.runAsync(question).exceptionally(failure -> {
-            LOG.info("No answer, or a refusal", failure);
-            return null;
-        });
+        return CompletableFuture.runAsync(question, task -> new Thread(task).start())
+                .exceptionally(failure -> {
+                    LOG.info("No answer, or a refusal", failure);
+                    return null;
+                });
     }
 
     private static Set<String> knownFaultPoints(ProcessCluster cluster) {

@@ -125,7 +125,8 @@ final class DiagnosisTest {
         try (RespClient redis = new RespClient(gateway.port())) {
             await().atMost(60, TimeUnit.SECONDS).untilAsserted(() -> {
                 CompletableFuture<String> output = CompletableFuture.supplyAsync(
-                        () -> cluster.run("ben", "big", "hot_keys --app big --seconds 1"));
+                        () -> cluster.run("ben", "big", "hot_keys --app big --seconds 1"),
+                        task -> new Thread(task).start());
                 while (!output.isDone()) {
                     redis.ask("HINCRBY", "big:hot\n", "events", "1");
                     redis.ask("EXPIRE", "big:hot\n", "" + ttl.incrementAndGet());

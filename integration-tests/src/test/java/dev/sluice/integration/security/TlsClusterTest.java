@@ -117,15 +117,18 @@ class TlsClusterTest {
     private static void writeWhile(SluiceClient client, Work work) throws Exception {
         Table users = client.table("users");
         AtomicBoolean done = new AtomicBoolean();
-        CompletableFuture<Integer> writing = CompletableFuture.supplyAsync(() -> {
-            int written = 0;
-            for (; !done.get(); written++) {
-                byte[] value = Integer.toString(written).getBytes(UTF_8);
-                users.put("ada".getBytes(UTF_8), value, value, 0).join();
-                assertThat(users.get("ada".getBytes(UTF_8), value).join()).hasValue(value);
-            }
-            return written;
-        });
+        CompletableFuture<Integer> writing = CompletableFuture.supplyAsync(
+                () -> {
+                    int written = 0;
+                    for (; !done.get(); written++) {
+                        byte[] value = Integer.toString(written).getBytes(UTF_8);
+                        users.put("ada".getBytes(UTF_8), value, value, 0).join();
+                        assertThat(users.get("ada".getBytes(UTF_8), value).join())
+                                .hasValue(value);
+                    }
+                    return written;
+                },
+                task -> new Thread(task).start());
         try {
             work.run();
         } finally {

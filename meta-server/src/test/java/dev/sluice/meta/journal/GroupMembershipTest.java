@@ -62,7 +62,7 @@ class GroupMembershipTest {
         for (int i = 0; i < 3; i++) {
             open(i, list.subList(0, 3)).start();
         }
-        proposer = CompletableFuture.runAsync(this::propose);
+        proposer = CompletableFuture.runAsync(this::propose, task -> new Thread(task).start());
         awaitCommittedEntries(20);
         // The vote of a member that has stored nothing yet does not count.
         await().pollDelay(Duration.ZERO)

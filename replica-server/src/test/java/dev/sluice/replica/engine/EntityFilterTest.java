@@ -409,13 +409,15 @@ final class EntityFilterTest {
     void writesDuringBuildsAreFound() {
         publish(LoadMode.REPLACE, newFile());
         readMissing();
-        CompletableFuture<Void> writer = CompletableFuture.runAsync(() -> {
-            for (int i = 0; i < 25_000; i++) {
-                RowChange row = newRow();
-                write(row);
-                assertThat(engine.reader().get(row.key())).isNotNull();
-            }
-        });
+        CompletableFuture<Void> writer = CompletableFuture.runAsync(
+                () -> {
+                    for (int i = 0; i < 25_000; i++) {
+                        RowChange row = newRow();
+                        write(row);
+                        assertThat(engine.reader().get(row.key())).isNotNull();
+                    }
+                },
+                task -> new Thread(task).start());
         while (!writer.isDone()) {
             engine.maintenance().buildEntityFilter(() -> false);
             Thread.onSpinWait();

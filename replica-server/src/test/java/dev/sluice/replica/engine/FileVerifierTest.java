@@ -68,16 +68,20 @@ class FileVerifierTest {
     @Test
     void healthyFilesPassWhileFlushesCompactionsAndNewManifestsReplaceThem() throws IOException {
         Path firstManifest = largest("MANIFEST");
-        CompletableFuture<Void> writing = CompletableFuture.runAsync(() -> {
-            for (int i = 0; i < 60; i++) {
-                // The MANIFEST holds the first and last key of each file, so its records span blocks and it fills
-                // quickly.
-                byte[] key = new byte[20_000];
-                key[2] = (byte) (i % 2);
-                engine.writer().apply(engine.status().appliedDecree() + 1, List.of(new RowChange(key, new byte[12])));
-                engine.maintenance().flush();
-            }
-        });
+        CompletableFuture<Void> writing = CompletableFuture.runAsync(
+                () -> {
+                    for (int i = 0; i < 60; i++) {
+                        // The MANIFEST holds the first and last key of each file, so its records span blocks and it
+                        // fills
+                        // quickly.
+                        byte[] key = new byte[20_000];
+                        key[2] = (byte) (i % 2);
+                        engine.writer()
+                                .apply(engine.status().appliedDecree() + 1, List.of(new RowChange(key, new byte[12])));
+                        engine.maintenance().flush();
+                    }
+                },
+                task -> new Thread(task).start());
         try {
             do {
                 verifyAll();

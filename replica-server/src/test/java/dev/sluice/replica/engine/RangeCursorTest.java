@@ -136,15 +136,17 @@ final class RangeCursorTest {
         try (RocksEngineFactory factory = new RocksEngineFactory(EngineOptions.DEFAULT);
                 Engine engine = factory.open(directory, false)) {
             apply(engine, List.of(row(0, StoredValue.NEVER)));
-            CompletableFuture<Void> writer = CompletableFuture.runAsync(() -> {
-                for (int i = 0; i < 20_000; i++) {
-                    apply(
-                            engine,
-                            List.of(
-                                    new RowChange(key(i * 77 % 300), null),
-                                    row((i + 1) * 77 % 300, StoredValue.NEVER)));
-                }
-            });
+            CompletableFuture<Void> writer = CompletableFuture.runAsync(
+                    () -> {
+                        for (int i = 0; i < 20_000; i++) {
+                            apply(
+                                    engine,
+                                    List.of(
+                                            new RowChange(key(i * 77 % 300), null),
+                                            row((i + 1) * 77 % 300, StoredValue.NEVER)));
+                        }
+                    },
+                    task -> new Thread(task).start());
             do {
                 try (EngineSnapshot snapshot = engine.reader().snapshot()) {
                     assertThat(read(snapshot, 0, KEYS, 0, false)).hasSize(1);

@@ -330,8 +330,11 @@ final class RocksEngineTest extends EngineContract {
         AtomicReference<Engine> published = new AtomicReference<>();
         StepListener flushesBeforeTheIngest = step -> {
             if (step == StepListener.Step.BEFORE_INGEST) {
-                CompletableFuture.runAsync(() ->
-                                requireNonNull(published.get()).maintenance().flush())
+                CompletableFuture.runAsync(
+                                () -> requireNonNull(published.get())
+                                        .maintenance()
+                                        .flush(),
+                                task -> new Thread(task).start())
                         .join();
             }
         };
@@ -728,8 +731,8 @@ final class RocksEngineTest extends EngineContract {
         }
         engine.writer().publish(2, publish(2), List.of(stage("2", many)));
         List<Path> before = uncheckedTables();
-        CompletableFuture<Void> compaction =
-                CompletableFuture.runAsync(() -> engine.compaction().compact(EngineCompaction.ANY_LEVEL, true));
+        CompletableFuture<Void> compaction = CompletableFuture.runAsync(
+                () -> engine.compaction().compact(EngineCompaction.ANY_LEVEL, true), task -> new Thread(task).start());
         await().until(() -> !before.containsAll(uncheckedTables()));
         assertThat(compaction).isNotDone();
         return compaction;

@@ -266,7 +266,7 @@ public final class ReplicasTest {
             PartitionDirective directive = directive(3).setLearners(List.of(Wire.address(SELF)));
             loop.execute(() -> made.onDirective(directive));
             Runnable opening = Objects.requireNonNull(maintenance.poll(60, TimeUnit.SECONDS));
-            CompletableFuture<Void> closing = CompletableFuture.runAsync(made::close);
+            CompletableFuture<Void> closing = CompletableFuture.runAsync(made::close, task -> new Thread(task).start());
             opening.run();
             while (!closing.isDone()) {
                 Runnable next = maintenance.poll(10, TimeUnit.MILLISECONDS);

@@ -120,13 +120,15 @@ class TransferThrottleTest {
     /** Returns once the waiter has asked the throttle. */
     private CompletableFuture<Void> waitFor(TransferThrottle throttle, StopSignal stop) {
         int before = clock.readings.get();
-        CompletableFuture<Void> waiting = CompletableFuture.runAsync(() -> {
-            try {
-                throttle.acquire(1, stop);
-            } catch (StoppedException e) {
-                throw new IllegalStateException(e);
-            }
-        });
+        CompletableFuture<Void> waiting = CompletableFuture.runAsync(
+                () -> {
+                    try {
+                        throttle.acquire(1, stop);
+                    } catch (StoppedException e) {
+                        throw new IllegalStateException(e);
+                    }
+                },
+                task -> new Thread(task).start());
         await().until(() -> clock.readings.get() > before);
         return waiting;
     }
