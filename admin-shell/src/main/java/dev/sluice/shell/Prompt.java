@@ -3,21 +3,16 @@ package dev.sluice.shell;
 import dev.sluice.client.SluiceClient;
 import dev.sluice.common.file.ExtractedLibraries;
 import dev.sluice.common.text.ControlCharacters;
-import dev.sluice.common.text.Secrets;
 import dev.sluice.common.time.LocalTimeZone;
 import dev.sluice.shell.cli.ExitCodes;
 import dev.sluice.shell.session.ShellSession;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Instant;
 import org.jline.reader.EndOfFileException;
 import org.jline.reader.LineReader;
 import org.jline.reader.LineReaderBuilder;
 import org.jline.reader.UserInterruptException;
 import org.jline.reader.impl.DefaultParser;
-import org.jline.reader.impl.history.DefaultHistory;
 import org.jline.terminal.Terminal;
 import org.jline.terminal.Terminal.Signal;
 import org.jline.terminal.TerminalBuilder;
@@ -49,7 +44,6 @@ final class Prompt {
         session.use(app, 0);
         Shell shell = new Shell(session);
         terminal.handle(Signal.INT, signal -> session.interruption().raise());
-        makePrivate(history, terminal);
         LineReader reader = reader(terminal, shell, history);
         terminal.writer()
                 .println("Sluice shell, meta servers " + client.admin().metaServers()
@@ -72,17 +66,6 @@ final class Prompt {
         return app.isEmpty() ? ">>> " : app + " >>> ";
     }
 
-    /** The history may contain values. JLine creates it for its owner only, but merely warns about a file that others can read. */
-    private static void makePrivate(Path history, Terminal terminal) {
-        try {
-            if (Files.isRegularFile(history)) {
-                Files.setPosixFilePermissions(history, PosixFilePermissions.fromString("rw-------"));
-            }
-        } catch (IOException e) {
-            terminal.writer().println("warning: cannot make the history private: " + e.getMessage());
-        }
-    }
-
     private static LineReader reader(Terminal terminal, Shell shell, Path history) {
         DefaultParser parser = new DefaultParser();
         parser.setEscapeChars(new char[0]);
@@ -90,14 +73,7 @@ final class Prompt {
                 .terminal(terminal)
                 .appName("sluice")
                 .parser(parser)
-                .history(new DefaultHistory() {
-                    @Override
-                    public void add(Instant time, String line) {
-                        if (!Secrets.areIn(line)) {
-                            super.add(time, line);
-                        }
-                    }
-                })
+                .history(new PromptHistory(history, terminal.writer()))
                 .completer(new ShellCompleter(shell))
                 .variable(LineReader.HISTORY_FILE, history)
                 .variable(LineReader.HISTORY_SIZE, HISTORY_LINES_MAX)

@@ -19,11 +19,16 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.logging.Logger;
+import java.util.logging.SimpleFormatter;
+import java.util.logging.StreamHandler;
 import org.jline.terminal.Terminal;
 import org.jline.terminal.impl.DumbTerminal;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class PromptTest {
     private final FakeServer server = new FakeServer();
@@ -89,6 +94,36 @@ class PromptTest {
         assertThat(history).content().contains("1:ls", "use orders");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"binary", "binary/history", "."})
+    void anUnusableHistoryGetsOneWarningAndIsLeftAlone(String name) throws IOException {
+        byte[] bytes = {(byte) 0xff, '\n'};
+        Path binary = Files.write(directory.resolve("binary"), bytes);
+
+        type("use orders\nset k s v\nget k s\n", directory.resolve(name));
+
+        assertThat(screen.toString(UTF_8))
+                .containsOnlyOnce("warning: the history is not saved in " + directory.resolve(name))
+                .contains("--history", "\"v\"");
+        assertThat(binary).hasBinaryContent(bytes);
+    }
+
+    @Test
+    void discardingTheHistoryGetsNoWarning() throws IOException {
+        Logger jline = Logger.getLogger("org.jline");
+        ByteArrayOutputStream log = new ByteArrayOutputStream();
+        StreamHandler handler = new StreamHandler(log, new SimpleFormatter());
+        jline.addHandler(handler);
+        try {
+            type("use orders\n", Path.of("/dev/null"));
+        } finally {
+            jline.removeHandler(handler);
+            handler.close();
+        }
+
+        assertThat(screen.toString(UTF_8) + log.toString(UTF_8)).doesNotContainIgnoringCase("history");
+    }
+
     @Test
     void interruptStopsWatchButNotShell() throws IOException {
         server.loadAnswers.add(server.load(BulkLoadStatus.BLS_DOWNLOADING, true, 10));
@@ -112,9 +147,12 @@ class PromptTest {
     }
 
     private void type(String keys) throws IOException {
+        type(keys, directory.resolve("history"));
+    }
+
+    private void type(String keys, Path history) throws IOException {
         try (Terminal terminal = new DumbTerminal(new ByteArrayInputStream(keys.getBytes(UTF_8)), screen)) {
-            assertThat(Prompt.run(terminal, client, "", false, directory.resolve("history")))
-                    .isEqualTo(ExitCodes.DONE);
+            assertThat(Prompt.run(terminal, client, "", false, history)).isEqualTo(ExitCodes.DONE);
         }
     }
 }
