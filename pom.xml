@@ -266,7 +266,7 @@
         <!--
           Rejects every use of the default locale, charset and time zone. Error Prone reports most of them earlier, but
           not method references, System.out.printf, Calendar or an explicit request for the default.
-          It also rejects the default executor of futures.
+          It also rejects starting a future on the default executor. ArchitectureTest checks the later stages of futures.
         -->
         <groupId>de.thetaphi</groupId><artifactId>forbiddenapis</artifactId><version>3.11</version>
         <configuration>
@@ -292,15 +292,6 @@
             @defaultMessage Name an executor: on two cores the common pool has one thread, so a task that waits stalls all others
             java.util.concurrent.CompletableFuture#runAsync(java.lang.Runnable)
             java.util.concurrent.CompletableFuture#supplyAsync(java.util.function.Supplier)
-            java.util.concurrent.CompletionStage#thenRunAsync(java.lang.Runnable)
-            java.util.concurrent.CompletionStage#thenAcceptAsync(java.util.function.Consumer)
-            java.util.concurrent.CompletionStage#thenApplyAsync(java.util.function.Function)
-            java.util.concurrent.CompletionStage#thenComposeAsync(java.util.function.Function)
-            java.util.concurrent.CompletionStage#thenCombineAsync(java.util.concurrent.CompletionStage,java.util.function.BiFunction)
-            java.util.concurrent.CompletionStage#handleAsync(java.util.function.BiFunction)
-            java.util.concurrent.CompletionStage#whenCompleteAsync(java.util.function.BiConsumer)
-            java.util.concurrent.CompletionStage#exceptionallyAsync(java.util.function.Function)
-            java.util.concurrent.CompletionStage#exceptionallyComposeAsync(java.util.function.Function)
           </signatures>
           <excludes><exclude>dev/sluice/common/time/LocalTimeZone.class</exclude></excludes>
         </configuration>

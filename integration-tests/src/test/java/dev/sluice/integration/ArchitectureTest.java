@@ -25,6 +25,7 @@ import java.io.IOException;
 import java.nio.file.FileStore;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.Executor;
 
 /** Enforces the allowed dependencies between modules and packages, and keeps the pure state machines free of side effects. */
 @AnalyzeClasses(
@@ -59,6 +60,17 @@ final class ArchitectureTest {
             "java.time.ZonedDateTime.now",
             "java.util.UUID.randomUUID",
             "java.lang.Math.random");
+
+    /** On two cores the common pool has one thread, so a task that waits for a disk or a server would stall all others. */
+    @ArchTest
+    static final ArchRule ASYNCHRONOUS_TASKS_NAME_THEIR_EXECUTOR = noClasses()
+            .should()
+            .callMethodWhere(DescribedPredicate.describe("the common pool runs the task", call -> {
+                var method = call.getTarget();
+                return method.getOwner().getName().startsWith("java.util.concurrent.Complet")
+                        && method.getName().endsWith("Async")
+                        && !method.getRawParameterTypes().getLast().isEquivalentTo(Executor.class);
+            }));
 
     @ArchTest
     static final ArchRule WIRE_KNOWS_NOBODY = noClasses()
