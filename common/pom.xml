@@ -34,6 +34,7 @@
   </dependencies>
 
   <build>
+    <filters><filter>${project.build.directory}/commit.properties</filter></filters>
     <resources>
       <resource><directory>src/main/filtered</directory><filtering>true</filtering></resource>
     </resources>
@@ -45,7 +46,6 @@
           <execution>
             <id>commit</id><phase>initialize</phase><goals><goal>run</goal></goals>
             <configuration>
-              <exportAntProperties>true</exportAntProperties>
               <target>
                 <exec executable="git" dir="${project.basedir}/.." outputproperty="commit.said" errorproperty="commit.problem" failifexecutionfails="false">
                   <!-- Ignore an unrelated git repository that contains the sources. -->
@@ -56,6 +56,7 @@
                 <condition property="sluice.commit" value="${commit.said}" else="unknown">
                   <matches string="${commit.said}" pattern="^[0-9a-f]{40}(-dirty)?$"/>
                 </condition>
+                <echo file="${project.build.directory}/commit.properties" message="sluice.commit=${sluice.commit}"/>
               </target>
             </configuration>
           </execution>
