@@ -99,6 +99,17 @@ final class ReplacementLossTest {
     }
 
     @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            9 merge     | merged rows into app 'app1' at
+            9 replace@8 | replaced the rows of app 'app1' with a newer export
+            9 restore@8 | replaced the rows of app 'app1' with a newer app checkpoint
+            """)
+    void aRefusalSaysWhatTheMissingLoadDid(String old, String change) {
+        assertThat(replacement(old, 10, "11 replace@7").find(NO_WRITES).orElseThrow())
+                .contains(change);
+    }
+
+    @ParameterizedTest
     @CsvSource({"0, false", "21, false", "10, true"})
     void anUnknownTimeOrASilentPrimaryMayHideAWrite(long createdHour, boolean isSilent) {
         LastWrites writes = new LastWrites(AppStory.NOW_MS, 0, false, isSilent ? List.of(new Gpid(1, 0)) : List.of());
