@@ -18,7 +18,9 @@ import org.jline.reader.impl.history.DefaultHistory;
 final class PromptHistory extends DefaultHistory {
     private final Path file;
     private final PrintWriter screen;
-    private boolean hasFailed;
+    private int damagedLines;
+    private boolean isGivenUp;
+    private boolean hasWarned;
 
     PromptHistory(Path file, PrintWriter screen) {
         this.file = file;
@@ -34,26 +36,50 @@ final class PromptHistory extends DefaultHistory {
 
     @Override
     public void load() {
-        makePrivate();
         try {
             super.load();
         } catch (IOException | UncheckedIOException e) {
-            giveUpFile(e);
+            giveUpFile(describe(e));
+            return;
+        }
+        if (damagedLines > size()) {
+            giveUpFile("it is not a command history");
+        } else {
+            makePrivate();
         }
     }
 
+    /** If JLine saw a line fail, it would replace the file with the lines that it keeps in memory, even if it is no history. */
+    @Override
+    protected void addHistoryLine(Path path, String line) {
+        try {
+            super.addHistoryLine(path, line);
+        } catch (IllegalArgumentException | IndexOutOfBoundsException _) {
+            damagedLines++;
+        }
+    }
+
+    /** After a failure, JLine appends the missing lines with the next one. */
     @Override
     public void save() {
         // JLine would advise changing the permissions of a device such as /dev/null.
-        if (hasFailed || (Files.exists(file) && !Files.isRegularFile(file))) {
+        if (isGivenUp || (Files.exists(file) && !Files.isRegularFile(file))) {
             return;
         }
         try {
             super.save();
         } catch (IOException e) {
-            // JLine saves a line before it ends that line on the screen.
-            screen.println();
-            giveUpFile(e);
+            warnOnce(describe(e));
+        }
+    }
+
+    /** The new lines are in the file by now, so a repeated save would duplicate them. */
+    @Override
+    protected void trimHistory(Path path, int max) {
+        try {
+            super.trimHistory(path, max);
+        } catch (IOException | UncheckedIOException e) {
+            giveUpFile(describe(e));
         }
     }
 
@@ -68,10 +94,22 @@ final class PromptHistory extends DefaultHistory {
         }
     }
 
-    private void giveUpFile(Exception failure) {
-        hasFailed = true;
-        String cause = failure.getMessage() + (failure instanceof AccessDeniedException ? ": permission denied" : "");
-        screen.println(
-                "warning: the history is not saved in " + file + " (" + cause + "); name another file with --history");
+    private void giveUpFile(String cause) {
+        isGivenUp = true;
+        warnOnce(cause);
+    }
+
+    private void warnOnce(String cause) {
+        if (!hasWarned) {
+            hasWarned = true;
+            // JLine saves a line before it ends that line on the screen.
+            screen.println();
+            screen.println("warning: the history is not saved in " + file + " (" + cause
+                    + "); name another file with --history");
+        }
+    }
+
+    private static String describe(Exception failure) {
+        return failure.getMessage() + (failure instanceof AccessDeniedException ? ": permission denied" : "");
     }
 }

@@ -1,5 +1,6 @@
 package dev.sluice.shell;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -11,10 +12,13 @@ import dev.sluice.wire.bulkload.BulkLoadStatus;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PipedInputStream;
 import java.io.PipedOutputStream;
+import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
@@ -22,6 +26,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.logging.Logger;
 import java.util.logging.SimpleFormatter;
 import java.util.logging.StreamHandler;
+import org.jline.reader.History;
+import org.jline.reader.LineReader;
+import org.jline.reader.LineReaderBuilder;
 import org.jline.terminal.Terminal;
 import org.jline.terminal.impl.DumbTerminal;
 import org.junit.jupiter.api.AfterEach;
@@ -109,6 +116,62 @@ class PromptTest {
     }
 
     @Test
+    void aTextFileIsNotTakenForAHistory() throws IOException {
+        String text = "Monday\n12:30 lunch\nload users\n";
+        Path notes = Files.writeString(directory.resolve("notes.txt"), text);
+        Files.setPosixFilePermissions(notes, PosixFilePermissions.fromString("rw-r--r--"));
+
+        type("use orders\n", notes);
+
+        assertThat(screen.toString(UTF_8)).containsOnlyOnce("not a command history");
+        assertThat(notes).hasContent(text);
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(notes)))
+                .isEqualTo("rw-r--r--");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"179", "2:set k s v\\"})
+    void aDamagedLineCostsNoOtherLine(String damaged) throws IOException {
+        String lines = "1:ls\n".repeat(2_500) + damaged + "\n";
+        Path history = Files.writeString(directory.resolve("history"), lines);
+
+        type("use orders\n");
+
+        assertThat(history).content().startsWith(lines).endsWith(":use orders\n");
+        assertThat(screen.toString(UTF_8)).doesNotContain("warning");
+    }
+
+    @Test
+    void theHistoryCatchesUpWhenItsFileIsWritableAgain() throws IOException {
+        Path obstacle = Files.createFile(directory.resolve("home"));
+        Path file = obstacle.resolve("history");
+        History history = open(file);
+        history.add("ls");
+        history.add("nodes");
+
+        Files.delete(obstacle);
+        history.add("status");
+
+        assertThat(Files.readAllLines(file))
+                .map(line -> line.split(":", 2)[1])
+                .containsExactly("ls", "nodes", "status");
+        assertThat(screen.toString(UTF_8)).containsOnlyOnce("warning");
+    }
+
+    @Test
+    void aHistoryThatCannotBeShortenedDoesNotEndTheShell() throws IOException {
+        Path file = Files.writeString(directory.resolve("history"), "1:ls\n".repeat(12_500));
+        History history = open(file);
+        Files.write(file, new byte[] {(byte) 0xff, '\n'}, StandardOpenOption.APPEND);
+
+        history.add("nodes");
+        history.add("status");
+
+        assertThat(file).content(ISO_8859_1).containsOnlyOnce("nodes");
+        assertThat(screen.toString(UTF_8)).containsOnlyOnce("warning");
+    }
+
+    @Test
     void discardingTheHistoryGetsNoWarning() throws IOException {
         Logger jline = Logger.getLogger("org.jline");
         ByteArrayOutputStream log = new ByteArrayOutputStream();
@@ -144,6 +207,17 @@ class PromptTest {
             assertThat(prompt).succeedsWithin(Duration.ofSeconds(60)).isEqualTo(ExitCodes.DONE);
             assertThat(server.apps).as("an interrupted watch ends its line").containsKey("orders");
         }
+    }
+
+    private History open(Path file) throws IOException {
+        History history = new PromptHistory(file, new PrintWriter(screen, true, UTF_8));
+        try (Terminal terminal = new DumbTerminal(InputStream.nullInputStream(), screen)) {
+            history.attach(LineReaderBuilder.builder()
+                    .terminal(terminal)
+                    .variable(LineReader.HISTORY_FILE, file)
+                    .build());
+        }
+        return history;
     }
 
     private void type(String keys) throws IOException {
