@@ -135,6 +135,14 @@ public record StatusView(ClusterStatus status, Screen screen, ZoneId zone) {
         if (problems.size() > screen.rows() / 3) {
             lines.add(screen.cut("  - ... 'sluice status | less' shows all problems"));
         }
+        // The doctor does not look at failed work.
+        status.work().stream()
+                .filter(work -> work.progress().failed())
+                .map(work -> work.kind().equals("load")
+                        ? "'sluice status APP' says why a load failed, and clear_bulk_load dismisses it."
+                        : "'sluice query_checkpoint APP' says why a checkpoint failed.")
+                .distinct()
+                .forEach(hint -> lines.add(screen.cut(hint)));
         if (!status.isFine() && !status.nodes().isEmpty()) {
             lines.add(screen.cut("'sluice doctor' checks every server, and names the remedies."));
         }

@@ -43,6 +43,7 @@ final class FakeFacts implements StatusSource {
     final List<ClusterStatus.MetaServer> metaServers =
             new ArrayList<>(List.of(new ClusterStatus.MetaServer("db1:34601", true, true, false)));
     final QueryPlacementResponse placement = new QueryPlacementResponse();
+    Optional<BackupItem> checkpoint = Optional.empty();
     QueryBulkLoadResponse load =
             new QueryBulkLoadResponse().setAppStatus(BulkLoadStatus.BLS_SUCCEED).setLoadId(7);
     List<String> columns = List.of("city", "tier");
@@ -207,7 +208,7 @@ final class FakeFacts implements StatusSource {
 
     @Override
     public Optional<BackupItem> checkpoint(AppInfo app) {
-        return Optional.empty();
+        return checkpoint;
     }
 
     @Override

@@ -7,12 +7,14 @@ import dev.sluice.common.data.RestoreEnvs;
 import dev.sluice.common.security.AppLimits;
 import dev.sluice.common.status.ClusterStatus;
 import dev.sluice.common.view.ReasonKind;
+import dev.sluice.wire.admin.BackupItem;
 import dev.sluice.wire.admin.NodeFault;
 import dev.sluice.wire.bulkload.BulkLoadStatus;
 import dev.sluice.wire.bulkload.LoadDetails;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -43,6 +45,20 @@ class StatusViewTest {
                   10.0.0.1:34801  up               41 % of 2.0 TiB  0 of 2
                   10.0.0.2:34801  up               41 % of 2.0 TiB  0 of 2
                   10.0.0.3:34801  down for 12 min""");
+    }
+
+    @Test
+    void failedWorkNamesTheCommandsThatExplainIt() {
+        cluster.load.setAppStatus(BulkLoadStatus.BLS_FAILED);
+        assertThat(view(USUAL).ofCluster())
+                .contains("'sluice status APP' says why a load failed, and clear_bulk_load dismisses it.")
+                .noneMatch(line -> line.contains("query_checkpoint"));
+
+        cluster.load.setAppStatus(BulkLoadStatus.BLS_SUCCEED);
+        cluster.checkpoint = Optional.of(new BackupItem().setEndTimeMs(1).setIsBackupFailed(true));
+        assertThat(view(USUAL).ofCluster())
+                .contains("'sluice query_checkpoint APP' says why a checkpoint failed.")
+                .noneMatch(line -> line.contains("clear_bulk_load"));
     }
 
     @Test
