@@ -139,8 +139,8 @@ public record StatusView(ClusterStatus status, Screen screen, ZoneId zone) {
         status.work().stream()
                 .filter(work -> work.progress().failed())
                 .map(work -> work.kind().equals("load")
-                        ? "'sluice status APP' says why a load failed, and clear_bulk_load dismisses it."
-                        : "'sluice query_checkpoint APP' says why a checkpoint failed.")
+                        ? "query_bulk_load_status says why a load failed; clear_bulk_load dismisses it."
+                        : "query_checkpoint says why a checkpoint failed.")
                 .distinct()
                 .forEach(hint -> lines.add(screen.cut(hint)));
         if (!status.isFine() && !status.nodes().isEmpty()) {

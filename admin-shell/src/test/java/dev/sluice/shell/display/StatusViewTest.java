@@ -51,13 +51,13 @@ class StatusViewTest {
     void failedWorkNamesTheCommandsThatExplainIt() {
         cluster.load.setAppStatus(BulkLoadStatus.BLS_FAILED);
         assertThat(view(USUAL).ofCluster())
-                .contains("'sluice status APP' says why a load failed, and clear_bulk_load dismisses it.")
+                .contains("query_bulk_load_status says why a load failed; clear_bulk_load dismisses it.")
                 .noneMatch(line -> line.contains("query_checkpoint"));
 
         cluster.load.setAppStatus(BulkLoadStatus.BLS_SUCCEED);
         cluster.checkpoint = Optional.of(new BackupItem().setEndTimeMs(1).setIsBackupFailed(true));
         assertThat(view(USUAL).ofCluster())
-                .contains("'sluice query_checkpoint APP' says why a checkpoint failed.")
+                .contains("query_checkpoint says why a checkpoint failed.")
                 .noneMatch(line -> line.contains("clear_bulk_load"));
     }
 
