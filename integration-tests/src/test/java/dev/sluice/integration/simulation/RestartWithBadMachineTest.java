@@ -62,6 +62,11 @@ final class RestartWithBadMachineTest {
         requireRecovery(three);
     }
 
+    @Test
+    void aHeartbeatJustAfterTheStartOfAHungWriteWinsNoElection() {
+        theOtherTwoServeEverything(LastingFault.HUNG_DISK, 940_424_553);
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aWinnerWhoseDiskHangsIsReplaced(boolean blocksLoops) {

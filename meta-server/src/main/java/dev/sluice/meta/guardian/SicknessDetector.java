@@ -45,6 +45,9 @@ public final class SicknessDetector {
     /** By then, a hung disk or a cut link has its verdict. */
     static final long EXAMINED_MS = 10_000;
 
+    /** Spans two heartbeats, because a single one can be sent just after a hung write has begun. */
+    private static final long WORKS_MS = 1_000;
+
     /** How long the replicas of an evicted disk wait for their replacements. */
     static final long REPLACE_MS = 15_000;
 
@@ -96,6 +99,7 @@ public final class SicknessDetector {
         private long slowMs;
         private long unreachableMs;
         private long probedMs;
+        private long workedMs;
         /** How much longer a verdict about lossy links lasts without new evidence. */
         private long lossyMs;
         /** The evidence for the current bar, if that is because of links. */
@@ -314,14 +318,11 @@ public final class SicknessDetector {
         private boolean examine(HostPort node, Beat beat, History process) {
             boolean isConnected = links.isConnected(node);
             process.probedMs = isConnected || links.hasWitnesses(node) ? process.probedMs + stepMs : 0;
-            return process.probedMs >= EXAMINED_MS
-                    || (isConnected
-                            && beat.getDisks().stream()
-                                    .allMatch(disk -> 1_000
-                                                    * Math.max(
-                                                            disk.getWaitMs(),
-                                                            reads(disk).getWaitMs())
-                                            < internalConstants.SLOW_WRITE_MICROS));
+            boolean isPrompt = beat.getDisks().stream()
+                    .mapToLong(disk -> Math.max(disk.getWaitMs(), reads(disk).getWaitMs()))
+                    .allMatch(waitMs -> 1_000 * waitMs < internalConstants.SLOW_WRITE_MICROS);
+            process.workedMs = isConnected && isPrompt ? process.workedMs + stepMs : 0;
+            return process.probedMs >= EXAMINED_MS || process.workedMs >= WORKS_MS;
         }
 
         private History judgeProcess(HostPort node, Beat beat, boolean mayEvict, List<Sickness> found) {

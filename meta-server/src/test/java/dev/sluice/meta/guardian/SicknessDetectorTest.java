@@ -85,6 +85,20 @@ class SicknessDetectorTest {
     }
 
     @Test
+    void aWriteThatHasJustBegunDoesNotShowThatADiskWorks() {
+        beats.values().forEach(beat -> beat.setReached(new TreeMap<>()));
+        beat(1).putToReached(node(2).toString(), true);
+        beat(2).putToReached(node(1).toString(), true);
+        links = new Reachability(beats, Map.of(), "");
+
+        for (long waitMs = 28; waitMs < 5_000; waitMs += 500) {
+            disk(1).setWaitMs(waitMs);
+            verdicts = detector.advance(500, beats, links);
+            assertThat(health(1).isExamined()).as("a wait of %d ms", waitMs).isFalse();
+        }
+    }
+
+    @Test
     void aDiskThatHoversAroundTheFloorStaysEvicted() {
         disk(1).setLatencyMicros(51_000);
         after(SicknessDetector.SLOW_MS);
