@@ -62,7 +62,7 @@ final class MemberDriver implements ReplicaLoads {
     private long preparedLoadId;
     private @Nullable StagingAttempt work;
     private Ballot ballot = Ballot.NONE;
-    private long groupSequence;
+    private @Nullable GroupOrder groupOrder;
     /** The source from which this replica downloads the load's files. */
     private volatile DownloadSource downloadSource = DownloadSource.STORE;
 
@@ -139,7 +139,7 @@ final class MemberDriver implements ReplicaLoads {
         Ballot now = target.view().ballot();
         if (!now.equals(ballot)) {
             ballot = now;
-            groupSequence = 0;
+            groupOrder = null;
             group.onBallot();
         }
         if (target.isInGroup()) {
@@ -179,10 +179,9 @@ final class MemberDriver implements ReplicaLoads {
 
     @Override
     public GroupLoadReply onGroupLoad(GroupOrder received) {
-        // Older ballots are already filtered out. Within a ballot, the highest sequence number wins.
-        if (received.sequence() >= groupSequence) {
+        if (groupOrder == null || !received.isOlderThan(groupOrder)) {
             downloadSource = received.place();
-            groupSequence = received.sequence();
+            groupOrder = received;
             order(received.order());
         }
         GroupLoadReply reply = new GroupLoadReply();

@@ -656,6 +656,33 @@ final class MemberDriverTest {
         }
     }
 
+    /** Each primary has its own sequence, and its first order can arrive before the member knows its ballot. */
+    @Test
+    void theOrderOfANewPrimaryWinsWhateverItsSequence() {
+        target.role = RoleName.SECONDARY;
+        try (BlockStores stores = new BlockStores(List.of())) {
+            MemberDriver loads = new MemberDriver(
+                    target,
+                    node(
+                            stores,
+                            Config.of(
+                                    ReplicaOptions.schema(),
+                                    Map.of("replication.max_concurrent_bulk_load_downloading_count", "0")),
+                            neverRuns -> {}));
+            GroupOrder download = groupOrder(900, toPublish(4).setGoal(LoadGoal.DOWNLOAD));
+            GroupOrder next = new GroupOrder(
+                    download.ballot().next(),
+                    1,
+                    download.place(),
+                    download.order().withGoal(LoadGoal.PAUSE));
+            loads.onGroupLoad(download);
+
+            assertThat(phaseAfter(loads, next)).isEqualTo(MemberPhase.PAUSED);
+            assertThat(phaseAfter(loads, download)).isEqualTo(MemberPhase.PAUSED);
+            loads.close();
+        }
+    }
+
     /** A leaked slot would be lost to all replicas of the node. */
     @Test
     void aReplicaThatGetsNoThreadReleasesItsSlot() {

@@ -173,7 +173,10 @@ public record GroupLoad(
     /** Whether the member has reached the goal of the order, so that the order need not be resent. */
     boolean hasReachedGoal(HostPort member) {
         MemberReport report = members.get(member);
-        return report != null && report.loadId() == order.loadId() && report.hasReached(order.goal());
+        return report != null
+                && report.loadId() == order.loadId()
+                && report.hasReached(order.goal())
+                && !report.owesChecks(order.forMember(member));
     }
 
     // ---- Rules

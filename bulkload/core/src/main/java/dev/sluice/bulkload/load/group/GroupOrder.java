@@ -11,4 +11,9 @@ import dev.sluice.common.Ballot;
  * @param sequence within a ballot, the highest sequence wins
  * @param place the source from which the receiver downloads the files
  */
-public record GroupOrder(Ballot ballot, long sequence, DownloadSource place, LoadOrder order) {}
+public record GroupOrder(Ballot ballot, long sequence, DownloadSource place, LoadOrder order) {
+    /** The sequences of different primaries are not comparable. */
+    public boolean isOlderThan(GroupOrder other) {
+        return ballot.equals(other.ballot) ? sequence < other.sequence : ballot.isOlderThan(other.ballot);
+    }
+}

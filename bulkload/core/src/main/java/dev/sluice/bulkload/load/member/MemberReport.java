@@ -2,6 +2,7 @@ package dev.sluice.bulkload.load.member;
 
 import dev.sluice.bulkload.load.FileTotals;
 import dev.sluice.bulkload.load.LoadError;
+import dev.sluice.bulkload.load.LoadOrder;
 import dev.sluice.bulkload.transfer.DownloadProgress;
 import dev.sluice.common.view.LoadTexts;
 import dev.sluice.common.view.ReasonKind;
@@ -155,6 +156,11 @@ public record MemberReport(
     /** Whether the member holds no files of the load. */
     public boolean isClean() {
         return phase == MemberPhase.NONE;
+    }
+
+    /** Whether the member is staged, but has yet to run the full checks that its own order demands. */
+    public boolean owesChecks(LoadOrder own) {
+        return phase == MemberPhase.STAGED && own.wantsStaged() && own.hasFullChecks() && !fullChecks;
     }
 
     public boolean hasReached(LoadGoal goal) {

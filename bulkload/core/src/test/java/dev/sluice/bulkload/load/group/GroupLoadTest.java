@@ -3,8 +3,10 @@ package dev.sluice.bulkload.load.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.bulkload.load.FileTotals;
+import dev.sluice.bulkload.load.KeepFrom;
 import dev.sluice.bulkload.load.LoadError;
 import dev.sluice.bulkload.load.LoadOrder;
+import dev.sluice.bulkload.load.LoadPlan;
 import dev.sluice.bulkload.load.member.InactiveMemberState;
 import dev.sluice.bulkload.load.member.LoadRetryBackoff;
 import dev.sluice.bulkload.load.member.MemberLoad;
@@ -143,6 +145,37 @@ class GroupLoadTest {
         assertThat(heard(STAGED, MemberState.foundStaged(loadOfN2, TOTALS, true), STAGED)
                         .hasReachedGoal(N2))
                 .isEqualTo(loadOfN2 == 5);
+    }
+
+    /** After a failover, n2 is the verifier, and has missed the order that says so. */
+    @ParameterizedTest
+    @CsvSource({"false, true", "true, false"})
+    void aStagedMemberIsAskedAgainUntilItHasRunItsChecks(boolean hasChecked, boolean isAskedAgain) {
+        LoadOrder order = new LoadOrder(
+                5,
+                LoadGoal.DOWNLOAD,
+                "",
+                "",
+                "digest",
+                0,
+                0,
+                1,
+                LoadPlan.VERIFY_FULL,
+                N2,
+                0,
+                true,
+                KeepFrom.UNSPECIFIED,
+                List.of());
+        GroupView view = view(2, 0);
+        GroupLoad group = GroupLoad.BEGIN.onOrder(order, view).next();
+        for (HostPort member : List.of(N1, N2, N3)) {
+            MemberState staged = MemberState.foundStaged(5, TOTALS, hasChecked && member.equals(N2));
+            group = group.onReport(member, report(staged), view).next();
+        }
+
+        assertThat(group.onTime(view).effects().stream().filter(GroupEffect.SendOrder.class::isInstance))
+                .map(effect -> ((GroupEffect.SendOrder) effect).member())
+                .isEqualTo(isAskedAgain ? List.of(N2) : List.of());
     }
 
     @Test
