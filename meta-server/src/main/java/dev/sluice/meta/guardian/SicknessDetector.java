@@ -45,8 +45,8 @@ public final class SicknessDetector {
     /** By then, a hung disk or a cut link has its verdict. */
     static final long EXAMINED_MS = 10_000;
 
-    /** Spans two heartbeats, because a single one can be sent just after a hung write has begun. */
-    private static final long WORKS_MS = 1_000;
+    /** How many heartbeats show that a server works. The first ones can be sent just after a hung write has begun. */
+    private static final int GOOD_BEATS_MIN = 3;
 
     /** How long the replicas of an evicted disk wait for their replacements. */
     static final long REPLACE_MS = 15_000;
@@ -99,7 +99,9 @@ public final class SicknessDetector {
         private long slowMs;
         private long unreachableMs;
         private long probedMs;
-        private long workedMs;
+        private long lastSequence;
+        /** Since its disks last waited. A late probe only pauses this count, because a slow link may never pass several in a row. */
+        private long goodBeats;
         /** How much longer a verdict about lossy links lasts without new evidence. */
         private long lossyMs;
         /** The evidence for the current bar, if that is because of links. */
@@ -316,13 +318,19 @@ public final class SicknessDetector {
         }
 
         private boolean examine(HostPort node, Beat beat, History process) {
+            boolean hasRestarted = beat.getSequence() < process.lastSequence;
             boolean isConnected = links.isConnected(node);
-            process.probedMs = isConnected || links.hasWitnesses(node) ? process.probedMs + stepMs : 0;
+            boolean isProbed = isConnected || links.hasWitnesses(node);
             boolean isPrompt = beat.getDisks().stream()
                     .mapToLong(disk -> Math.max(disk.getWaitMs(), reads(disk).getWaitMs()))
                     .allMatch(waitMs -> 1_000 * waitMs < internalConstants.SLOW_WRITE_MICROS);
-            process.workedMs = isConnected && isPrompt ? process.workedMs + stepMs : 0;
-            return process.probedMs >= EXAMINED_MS || process.workedMs >= WORKS_MS;
+            process.probedMs = isProbed && !hasRestarted ? process.probedMs + stepMs : 0;
+            process.goodBeats = isPrompt && !hasRestarted ? process.goodBeats : 0;
+            if (isPrompt && isConnected && beat.getSequence() != process.lastSequence) {
+                process.goodBeats++;
+            }
+            process.lastSequence = beat.getSequence();
+            return process.probedMs >= EXAMINED_MS || (isConnected && process.goodBeats >= GOOD_BEATS_MIN);
         }
 
         private History judgeProcess(HostPort node, Beat beat, boolean mayEvict, List<Sickness> found) {

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -62,7 +63,7 @@ class SicknessDetectorTest {
     @CsvSource({
         // Its probe of n2, n2's probe of it, the peers that it probes, the wait of its disk, and the seconds until it
         // is examined
-        "true, true, 2, 0, 1",
+        "true, true, 2, 0, 3",
         "true, true, 2, 50, 10",
         "true, false, 23, 0, 10",
         "false, true, 23, 0, 10",
@@ -79,6 +80,7 @@ class SicknessDetectorTest {
         links = new Reachability(beats, Map.of(), "");
 
         for (int second = 1; second <= 20; second++) {
+            beat(1).setSequence(second);
             after(1_000);
             assertThat(health(1).isExamined()).as("after %d s", second).isEqualTo(seconds != null && second >= seconds);
         }
@@ -86,16 +88,43 @@ class SicknessDetectorTest {
 
     @Test
     void aWriteThatHasJustBegunDoesNotShowThatADiskWorks() {
-        beats.values().forEach(beat -> beat.setReached(new TreeMap<>()));
-        beat(1).putToReached(node(2).toString(), true);
-        beat(2).putToReached(node(1).toString(), true);
-        links = new Reachability(beats, Map.of(), "");
-
-        for (long waitMs = 28; waitMs < 5_000; waitMs += 500) {
-            disk(1).setWaitMs(waitMs);
-            verdicts = detector.advance(500, beats, links);
-            assertThat(health(1).isExamined()).as("a wait of %d ms", waitMs).isFalse();
+        for (int sequence = 1; sequence <= 10; sequence++) {
+            disk(1).setWaitMs(500L * sequence - 472);
+            assertThat(isExaminedAfter(sequence, true))
+                    .as("heartbeat %d", sequence)
+                    .isFalse();
         }
+    }
+
+    @Test
+    void aHeartbeatCountsOnceHoweverOftenItIsJudged() {
+        for (int round = 0; round < 5; round++) {
+            assertThat(isExaminedAfter(1, true)).isFalse();
+        }
+    }
+
+    /** With a single peer, the links never get a verdict. */
+    @Test
+    void aServerIsExaminedAlthoughEverySecondProbeIsLate() {
+        assertThat(IntStream.rangeClosed(1, 7).filter(sequence -> isExaminedAfter(sequence, sequence % 2 == 1)))
+                .containsExactly(5, 7);
+    }
+
+    @Test
+    void aRestartedServerIsExaminedAgain() {
+        for (int start = 0; start < 2; start++) {
+            assertThat(IntStream.rangeClosed(1, 30).filter(sequence -> !isExaminedAfter(sequence, true)))
+                    .containsExactly(1, 2);
+        }
+    }
+
+    /** Judges that heartbeat of n1, whose only peer is n2. */
+    private boolean isExaminedAfter(long sequence, boolean reachesPeer) {
+        beats.values().forEach(beat -> beat.setReached(new TreeMap<>()));
+        beat(1).setSequence(sequence).putToReached(node(2).toString(), reachesPeer);
+        beat(2).putToReached(node(1).toString(), true);
+        verdicts = detector.advance(500, beats, new Reachability(beats, Map.of(), ""));
+        return health(1).isExamined();
     }
 
     @Test
