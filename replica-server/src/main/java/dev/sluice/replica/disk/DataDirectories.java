@@ -294,6 +294,14 @@ public final class DataDirectories {
                 || FULL.stream().anyMatch(error::contains);
     }
 
+    /** Like {@link #isFull}, but also notices a disk that has filled up since the last check. Blocks unless it is known to be full. */
+    public boolean isFullNow(Path path, String error) {
+        if (!isFull(path, error)) {
+            measure(of(path), status(of(path)).trouble());
+        }
+        return isFull(path, error);
+    }
+
     /** Returns the failure of the path's disk; null if it is healthy or only full. */
     public synchronized @Nullable String failure(Path path) {
         String trouble = status(of(path)).trouble();

@@ -102,7 +102,7 @@ public final class ReplicaHealth {
      */
     public void failForNodeProblem(String message) {
         RoleName role = replica.role().name();
-        if (role == RoleName.PRIMARY && services.disks().isFull(path, message)) {
+        if (role == RoleName.PRIMARY && services.disks().isFullNow(path, message)) {
             return;
         }
         if (!replica.isClosed() && role != RoleName.ERROR && engineDamage.isEmpty()) {

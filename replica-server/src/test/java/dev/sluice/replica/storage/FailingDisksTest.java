@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests replicas on disks that fail, are full, are missing, or return corrupt data. */
@@ -228,6 +229,20 @@ class FailingDisksTest {
         assertThat(written).isBetween(40, 45);
         assertThat(node.put(P, key("more"), value)).isEqualTo(ErrorCode.ERR_DISK_INSUFFICIENT);
         assertThat(node.disks.refusal(node.replica(P).path())).contains("expected at least 10 %");
+    }
+
+    /** The disk has filled up since it was last measured. With space left, another node should try the load. */
+    @ParameterizedTest
+    @CsvSource({"1, PRIMARY", "10000000, ERROR"})
+    void aPrimaryWithoutSpaceForALoadStaysIfItsDiskIsFull(long capacityBytes, ReplicaRole expected) {
+        node.sendDirective(P, 1, SELF, List.of());
+        node.sendDirective(P, 2, SELF, List.of(OTHER));
+        node.files.setCapacityBytes(node.disks.of(node.replica(P).path()).path(), capacityBytes);
+
+        node.failForNodeProblem(P, "load 2: needs 20000000 bytes");
+        node.time.advance(100);
+
+        assertThat(node.report(P).getRole()).isEqualTo(expected);
     }
 
     /** A primary fails on a disk error during a load, just as the leader removes the other member. */
